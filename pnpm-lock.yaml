@@ -649,9 +649,6 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
-      '@fleetmq/rpc':
-        specifier: workspace:*
-        version: link:../rpc
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8

@@ -11,9 +11,6 @@ packages:
 # The tools are dependencies of scripts/, because `npm install git+URL` would download all those of the root package.
 publicHoistPattern: ["@biomejs/biome", "@bufbuild/buf", "@bufbuild/protoc-gen-es", esbuild, knip, typescript]
 
-# See packages/shared/released/runtime.ts.
-ignoreWorkspaceCycles: true
-
 # Install scripts run only for these: zstd-napi (optional native codec), esbuild.
 allowBuilds:
   zstd-napi: true

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
-import * as tables from '@fleetmq/gen/internal';
+import * as tables from '@fleetmq/gen/fields';
 import { root, runTool } from './tools.ts';
 
 test('the tags of a batch, which has every wire type, are those that the library writes', () => {

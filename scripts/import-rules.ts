@@ -2,7 +2,7 @@
  * Which code may import what. `npm run generate` turns this table into the `noRestrictedImports` overrides of
  * biome/import-rules.json, which biome.json extends. Biome does not merge the rows that match a file, so they must not overlap.
  */
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './tools.ts';
 
@@ -13,14 +13,10 @@ interface Ban {
 
 const ban = (patterns: string, message: string): Ban => ({ group: patterns.split(' '), message });
 
-/**
- * Bans all of our packages but these, and the generated field numbers, which any code may use. A package's main entry point
- * includes its `/internal`.
- */
+/** Bans all of our packages but these, and the generated field numbers, which any code may use. */
 function only(names: string): Ban {
   const allowed = names.split(' ').map((name) => `@fleetmq/${name}`);
-  const internal = names.split(' ').filter((name) => existsSync(join(root, 'packages', name, 'src/internal.ts')));
-  const entries = [...allowed, ...['gen', ...internal].map((name) => `@fleetmq/${name}/internal`)];
+  const entries = [...allowed, '@fleetmq/gen/fields'];
   return {
     group: ['@fleetmq/**', ...entries.map((name) => `!${name}`)],
     message: `Of our packages, this code may import only ${allowed.join(', ')}. See scripts/import-rules.ts.`,
@@ -32,12 +28,12 @@ const noProtobuf = ban(
   '@bufbuild/** @connectrpc/**',
   'Pure code has its own types: convert messages in wire/ or rpc/.',
 );
-const server = 'shared shared/node shared/wait-session/internal rpc gen/**';
+const server = 'shared shared/node shared/wait-session rpc gen/**';
 const metadata = 'metadata metadata/wire metadata/link';
 
 const client = 'packages/client/src';
 const portableClient = only(
-  'shared shared/connect-errors shared/wait-session/internal gen/** record record/rows record/codecs/web schema security/scram',
+  'shared shared/connect-errors shared/wait-session gen/** record record/rows record/codecs/web schema security/scram',
 );
 const nodeClient = only(
   'shared shared/runtime/checksum shared/supported-node rpc/client gen/** record record/codecs/node',
@@ -76,20 +72,18 @@ function clientLayerRules(names: readonly string[], index: number): [string, Ban
 
 const shell = [
   ban(`${services} @fleetmq/testkit @fleetmq/cli`, 'A service never imports a service, the test kit or the CLI.'),
-  ban('**/rpc/** !@fleetmq/rpc/internal', 'rpc/ calls the shell, and never the reverse.'),
+  ban('**/rpc/**', 'rpc/ calls the shell, and never the reverse.'),
   ban('**/stores/** @aws-sdk/**', 'The shell reaches a backup store only through the ObjectStore port.'),
 ];
 
 /** The keys are globs of files. Tests and their helpers are exempt. */
 const productRules: Readonly<Record<string, readonly Ban[]>> = {
   'packages/shared/src/**': [
-    ban('@fleetmq/** !@fleetmq/gen/internal **/runtime/**', 'Everything else depends on this code.'),
+    ban('@fleetmq/** !@fleetmq/gen/fields **/runtime/**', 'Everything else depends on this code.'),
     noProtobuf,
   ],
   'packages/shared/runtime/**': [only('shared gen/**')],
-  'packages/rpc/src/**': [
-    only('shared shared/connect-errors shared/node shared/runtime/identity shared/runtime/internal gen/**'),
-  ],
+  'packages/rpc/src/**': [only('shared shared/connect-errors shared/node shared/runtime/identity gen/**')],
   'packages/record/src/** !packages/record/src/codecs/**': [
     only('shared'),
     noProtobuf,
@@ -131,9 +125,7 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
     ban('**/rpc/** **/wire/** **/shell/**', 'domain/ imports no other layer.'),
   ],
   'services/*/src/wire/**': [
-    only(
-      'shared gen/** record record/rows log raft coordinator metadata metadata/wire metadata/wire/internal security',
-    ),
+    only('shared gen/** record record/rows log raft coordinator metadata metadata/wire security'),
     ban('@connectrpc/** **/rpc/** **/shell/**', 'wire/ only converts values.'),
   ],
   'services/*/src/rpc/**': [

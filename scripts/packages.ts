@@ -52,7 +52,7 @@ export const integrations: readonly WorkspacePackage[] = dualPackages.filter(
 
 /** Compiles the shipped packages and `others`, and writes each into `modules` under its name. `npm run check` checks their types. */
 export async function buildPackages(modules: string, others: readonly WorkspacePackage[] = []): Promise<void> {
-  const projects = ['apps/cli', 'packages/testkit', 'packages/shared/released'];
+  const projects = ['apps/cli', 'packages/testkit'];
   tsc('-b', '--noCheck', ...projects, ...others.map(({ directory }) => directory));
   await buildConsole();
   await buildManual();

@@ -1,6 +1,6 @@
 /** Renders proto/grpc-service-config.json from the method table. `generate` writes the file and `check` compares it. */
 import { join } from 'node:path';
-import { methodTable, retryPolicy } from '@fleetmq/rpc/internal';
+import { methodTable, retryPolicy } from '@fleetmq/rpc';
 import { root } from './tools.ts';
 
 export const serviceConfigPath: string = join(root, 'proto', 'grpc-service-config.json');

@@ -1,5 +1,5 @@
 /** Renders the page of conditions from their catalogue. */
-import { conditionCatalogue } from '@fleetmq/shared/internal';
+import { conditionCatalogue } from '@fleetmq/shared';
 import { capitalized, code, page, table } from './markdown.ts';
 
 const introduction = `A condition is a problem that a cluster reports about itself. This page lists their codes, and

@@ -1,5 +1,5 @@
 /** Renders the page of feature levels from their descriptions. */
-import { levelDescriptions } from '@fleetmq/metadata/internal';
+import { levelDescriptions } from '@fleetmq/metadata';
 import { capitalized, page, table, withRelativeLinks } from './markdown.ts';
 
 const introduction = `This page lists what each level of \`metadata.version\` enables. [Upgrades](../operating/upgrades.md#upgrading-a-cluster) shows how to

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { assert } from '@fleetmq/shared';
-import type { MetricDeclaration } from '@fleetmq/shared/runtime/internal';
+import type { MetricDeclaration } from '@fleetmq/shared/node';
 import { code, page, table } from './markdown.ts';
 import { markdownOf } from './plain-text.ts';
 

@@ -4,15 +4,15 @@
  *
  * The output must already be formatted as Biome would format it.
  */
-import { queuesLevel } from '@fleetmq/metadata';
 import {
   amountInWords,
+  queuesLevel,
   rangeSentence,
   type SettingWithOption,
   settingsWithOptions,
   takesFalse,
   withoutLinks,
-} from '@fleetmq/metadata/internal';
+} from '@fleetmq/metadata';
 import { code } from './markdown.ts';
 
 /** Leaves room for a comment's indentation within 120 columns. */

@@ -1,5 +1,5 @@
 /** Writes a server setting's default and range as Markdown. */
-import { amountInWords } from '@fleetmq/metadata/internal';
+import { amountInWords } from '@fleetmq/metadata';
 import type { DeclaredSetting } from './declared-settings.ts';
 import { code } from './markdown.ts';
 

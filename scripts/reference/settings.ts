@@ -1,5 +1,5 @@
 /** Renders the page of the servers' settings from their schemas. It decides only which section a setting appears in. */
-import { ampleBytes } from '@fleetmq/shared/runtime/internal';
+import { ampleBytes } from '@fleetmq/shared/node';
 import { slug } from 'github-slugger';
 import { type DeclaredSetting, declaredSettings, type Program } from './declared-settings.ts';
 import { code, page, table, withRelativeLinks } from './markdown.ts';

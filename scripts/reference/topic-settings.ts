@@ -1,13 +1,14 @@
 /** Renders the page of topic and queue settings from their declarations. */
-import { kafkaSettings, type TopicSetting } from '@fleetmq/metadata';
 import {
   amountInWords,
   fullDescription,
+  kafkaSettings,
   queueDeclarations,
   settingsWithOptions,
+  type TopicSetting,
   takesFalse,
   topicDeclarations,
-} from '@fleetmq/metadata/internal';
+} from '@fleetmq/metadata';
 import { capitalized, code, page, table, withRelativeLinks } from './markdown.ts';
 
 const introduction = `This page lists the settings of topics and queues. The [topic reference](topics.md) shows how to change them and how they work together,

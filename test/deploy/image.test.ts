@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { testedNodeVersions } from '@fleetmq/rpc/internal';
+import { testedNodeVersions } from '@fleetmq/rpc';
 import { MetricsRegistry, Readiness, startOps } from '@fleetmq/shared/node';
 import { createProgram } from '../../apps/cli/src/program.ts';
 import { root } from '../../scripts/tools.ts';

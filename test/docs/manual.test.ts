@@ -6,7 +6,7 @@ import { createServer, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { conditionCatalogue } from '@fleetmq/shared/internal';
+import { conditionCatalogue } from '@fleetmq/shared';
 import { startFleet } from '@fleetmq/testkit';
 import { findGatewayManual, pageUrl } from '../../apps/cli/src/manual.ts';
 import { ManualSearch } from '../../apps/console/src/manual/search.ts';

@@ -5,7 +5,7 @@ import { setDefaultCACertificates } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import { codec, connect } from '@fleetmq/client/page';
 import { connect as connectFull } from '@fleetmq/client/web';
-import { subjectHeader } from '@fleetmq/shared/internal';
+import { subjectHeader } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { startSecondGateway } from '../query/testing/query-calls.ts';

@@ -110,17 +110,6 @@ test('the client, the test kit and the internal packages share their classes', a
   assert.equal(await project.run(`node --no-experimental-require-module -p "${compare}"`), 'true\n');
 });
 
-test('@fleetmq/shared still exports the RPC layer, as it did up to 0.3.0', async () => {
-  project.write(
-    'moved.cjs',
-    `const { startRpcServer, errorInterceptor, rawUnary, nodeClock } = require('@fleetmq/shared/runtime');
-     const { createRpcPool, nodeChecksum } = require('@fleetmq/shared/runtime/client');
-     console.log([startRpcServer, errorInterceptor, rawUnary, nodeClock, createRpcPool, nodeChecksum].every(Boolean));`,
-  );
-  for (const flags of ['', '--no-experimental-require-module'])
-    assert.equal((await project.run(`node ${flags} moved.cjs`)).trim(), 'true');
-});
-
 test('the embedding program and the README example pass the type check', async () => {
   project.write('readme.ts', /```ts\n(.*?)```/s.exec(readFileSync(join(root, 'README.md'), 'utf8'))[1]);
   const options =

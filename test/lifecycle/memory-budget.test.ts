@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, beforeEach, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
-import { MemoryBudget } from '@fleetmq/shared/internal';
+import { MemoryBudget } from '@fleetmq/shared';
 import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { planHeldCluster } from './testing/held-cluster.ts';

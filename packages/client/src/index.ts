@@ -1,4 +1,5 @@
 export type { RecordHeader } from '@fleetmq/record';
+export type { HistoryCursor } from '@fleetmq/shared';
 export {
   type Clock,
   DomainError,
@@ -11,7 +12,6 @@ export {
   partitionOfKey,
   toOffset,
 } from '@fleetmq/shared';
-export type { HistoryCursor } from '@fleetmq/shared/internal';
 export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions, LockoutOptions } from './admin/acls.ts';
 export { Admin, type AdminTopics } from './admin/admin.ts';
 export type { Backup } from './admin/backup.ts';

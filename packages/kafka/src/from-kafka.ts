@@ -11,13 +11,12 @@ import {
   defaultBatchLimits,
   headerRoom,
   type InflationLimits,
+  ordinaryBytesMax,
   requireCodec,
   storedInflationLimits,
   timestampBytesMax,
 } from '@fleetmq/record';
-import { ordinaryBytesMax } from '@fleetmq/record/internal';
-import { type RecordError, viewOf } from '@fleetmq/shared';
-import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { inSlices, type RecordError, StepMeter, type Steps, viewOf } from '@fleetmq/shared';
 import {
   attributeBits,
   compression,

@@ -1,7 +1,7 @@
 /** Reads the records of a Kafka batch in place, and writes each in FleetMQ's format. Keys and values are never decoded. */
-import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
+import { HeaderTag, RecordTag } from '@fleetmq/gen/fields';
+import type { DigestBuilder } from '@fleetmq/record';
 import { recordTag, timestampBytesMax, writeTimestamp } from '@fleetmq/record';
-import type { DigestBuilder } from '@fleetmq/record/internal';
 import { DomainError, varintSize, writeVarint } from '@fleetmq/shared';
 import { copyRange } from './batch-layout.ts';
 import { KafkaError } from './errors.ts';

@@ -5,10 +5,18 @@
  *
  * Invariant: every record keeps its offset, and the result never leads a consumer past a record that it leaves out.
  */
-import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
+import { HeaderTag, RecordTag } from '@fleetmq/gen/fields';
 import { type OpenBatch, openBatchInBackground, RecordCursor, readTimestampMs } from '@fleetmq/record';
-import { isDomainError, varintSize, viewOf, WireReader, writeVarint } from '@fleetmq/shared';
-import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import {
+  inSlices,
+  isDomainError,
+  StepMeter,
+  type Steps,
+  varintSize,
+  viewOf,
+  WireReader,
+  writeVarint,
+} from '@fleetmq/shared';
 import {
   attributeBits,
   copyRange,
@@ -52,37 +60,7 @@ const recordGrowthMax = 24;
 const controlRecord = Uint8Array.of(32, 0, 0, 0, 8, 0, 0, 0, 1, 12, 0, 0, 0, 0, 0, 0, 0);
 
 /** `batches` are encoded RecordBatch messages in offset order. Rejects with CORRUPT_BATCH if the first is unreadable. */
-export function toKafkaRecords(
-  batches: readonly Uint8Array[],
-  options: ToKafkaOptions & ({ readonly targetBytes: number } | { readonly firstBytesMax: number }),
-  ports: TranscodingPorts,
-): Promise<KafkaRecords>;
-/**
- * With only the options of release 0.3.0, the result is also the array that it returned, to which whole batches are added
- * until it has reached `bytesMax`.
- *
- * @deprecated This transcodes twice. Pass `targetBytes` or `firstBytesMax`, and read `records`.
- */
-export function toKafkaRecords(
-  batches: readonly Uint8Array[],
-  options: ToKafkaOptions,
-  ports: TranscodingPorts,
-): Promise<Uint8Array & KafkaRecords>;
 export async function toKafkaRecords(
-  batches: readonly Uint8Array[],
-  options: ToKafkaOptions,
-  ports: TranscodingPorts,
-): Promise<KafkaRecords> {
-  const result = await transcode(batches, options, ports);
-  if (options.targetBytes !== undefined || options.firstBytesMax !== undefined) return result;
-  const wholeBatches = { ...options, bytesMax: Number.POSITIVE_INFINITY, targetBytes: Math.max(1, options.bytesMax) };
-  const { records } = await transcode(batches, wholeBatches, ports);
-  // The properties are not enumerable, so that the array still equals a plain one.
-  const properties = { records: { value: result.records }, isComplete: { value: result.isComplete } };
-  return Object.defineProperties(records.subarray(), properties) as Uint8Array & KafkaRecords;
-}
-
-async function transcode(
   batches: readonly Uint8Array[],
   { fetchOffset, nextOffset = fetchOffset, bytesMax, targetBytes = bytesMax, firstBytesMax }: ToKafkaOptions,
   ports: TranscodingPorts,

@@ -91,18 +91,18 @@ const records = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-test('with the options of 0.3.0, the result is both its whole batches and the records that fit', async () => {
+test('the result has the records that fit, and says whether those are all', async () => {
   const record = { key: null, value: Buffer.alloc(100), headers: [], timestampMs: appendTimeMs };
   const frames = await Promise.all([0, 2].map((offset) => store(kafkaBatch([record, record]), offset)));
   const count = (bytes) => readKafkaRecords(bytes).records.length;
   for (const [bytesMax, ...expected] of [
-    [0, 2, 0, false],
-    [200, 2, 1, false],
-    [400, 4, 3, false],
-    [1_000, 4, 4, true],
+    [0, 0, false],
+    [200, 1, false],
+    [400, 3, false],
+    [1_000, 4, true],
   ]) {
     const result = await toKafkaRecords(frames.map(batchOfFrame), { fetchOffset: 0, bytesMax }, ports);
-    assert.deepEqual([count(result), count(result.records), result.isComplete], expected);
+    assert.deepEqual([count(result.records), result.isComplete], expected);
   }
 });
 

@@ -3,8 +3,7 @@
  * small frames per second would cause a full garbage collection every few seconds. These objects are therefore reused, and
  * a frame in a slab keeps no other object of its own.
  */
-import { type Lease, type Offset, toOffset } from '@fleetmq/shared';
-import { SlabPart } from '@fleetmq/shared/internal';
+import { type Lease, type Offset, SlabPart, toOffset } from '@fleetmq/shared';
 
 /** What a read needs of a frame in memory. */
 export interface HeldFrame {

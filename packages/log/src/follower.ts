@@ -2,8 +2,7 @@
  * Splits the bytes that a leader replicated into complete frames, in order, and verifies them all before any is queued.
  * The bytes are left unchanged, and each frame allocates only one small object.
  */
-import { corruptBatch, FrameCursor, gapFrame, isGap, readBatchHeader } from '@fleetmq/record';
-import { isErasureMarker } from '@fleetmq/record/internal';
+import { corruptBatch, FrameCursor, gapFrame, isErasureMarker, isGap, readBatchHeader } from '@fleetmq/record';
 import { type Checksum, DomainError, type LeaderEpoch, type Lease, toOffset } from '@fleetmq/shared';
 import type { PendingFrame } from './pending.ts';
 import { type IdentifiedBatch, identify } from './producers/producer-snapshot.ts';

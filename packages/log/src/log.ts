@@ -9,12 +9,13 @@ import {
   type EndOfTransaction,
   FrameCursor,
   frameSize,
+  isErasureMarker,
   markerBatch,
   noCodecs,
   sealFrame,
+  sealInto,
   type ValidatedBatch,
 } from '@fleetmq/record';
-import { isErasureMarker, sealInto } from '@fleetmq/record/internal';
 import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';

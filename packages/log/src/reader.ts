@@ -7,12 +7,14 @@ import {
   type BufferPool,
   type Checksum,
   type DiskFile,
+  inSlices,
   type Lease,
   type Offset,
+  StepMeter,
+  type Steps,
   type Timers,
   toOffset,
 } from '@fleetmq/shared';
-import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
 import { corruptLog } from './files.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';

@@ -7,8 +7,7 @@
  * queue is empty and the log ends at its durable end.
  */
 
-import { DomainError, type Offset } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded, type Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
 import type { LogParts } from './maintain.ts';
 import type { LogOptions, RecoveryReport } from './partition-log.ts';

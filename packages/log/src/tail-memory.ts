@@ -6,8 +6,7 @@
  * A frame retains the whole buffer that holds it, which is charged once for all of its frames. Small frames are packed into
  * slabs, so that the requests in which they arrived are free at once, and the cache's memory is reused.
  */
-import { assert, type BufferPool, type Lease, Ring } from '@fleetmq/shared';
-import { BusyMap, LeasedSlabs } from '@fleetmq/shared/internal';
+import { assert, type BufferPool, BusyMap, type Lease, LeasedSlabs, Ring } from '@fleetmq/shared';
 import { CachedFrame, type HeldFrame } from './cached-frame.ts';
 
 /** An owner of cached frames. */

@@ -4,7 +4,7 @@
  */
 
 import type { Offset } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 
 interface Waiter {
   readonly end: number;

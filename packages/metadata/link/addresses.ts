@@ -1,6 +1,6 @@
 /** Parses controller addresses, `id@host:port` or `host:port`, in configuration and in leader hints. */
 
-import { authorityOf } from '@fleetmq/metadata/internal';
+import { authorityOf } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 
 export { authorityOf };

@@ -23,34 +23,33 @@ import {
   type MetadataEvent,
   MetadataImage,
   type MetadataSnapshotImage,
+  securedDataError,
+  securesData,
   supportedFeatures,
 } from '@fleetmq/metadata';
-import { securedDataError, securesData } from '@fleetmq/metadata/internal';
 import { eventFromProto, snapshotFromProto } from '@fleetmq/metadata/wire';
 import {
+  afterRunning,
   assert,
   type BackoffOptions,
+  BusySet,
   backoffMs,
   type Clock,
   DomainError,
+  type Finding,
   isDomainError,
+  LimitExceeded,
   type Logger,
   type MetadataVersion,
   type Random,
+  type Subject,
+  SupervisedTask,
   silentLogger,
   type Timer,
   type Timers,
   toSafeInteger,
-} from '@fleetmq/shared';
-import {
-  afterRunning,
-  BusySet,
-  type Finding,
-  LimitExceeded,
-  type Subject,
-  SupervisedTask,
   Waiters,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
 import { lockImage, unlockImage } from './image-lock.ts';

@@ -7,48 +7,93 @@ export {
   applicationsLevel,
   backupHistoryLevel,
   backupLevel,
+  borrowingLevel,
+  correctedClockLevel,
   demotionLevel,
+  endUsersLevel,
+  extendLevel,
   type FeatureLevels,
   type FeatureName,
   features,
+  formerPasswordsLevel,
   groupedReplicationLevel,
   hasLevel,
+  idleMembersLevel,
+  jobChangesLevel,
+  jobOptionsLevel,
+  jobOrderLevel,
+  jobStreamsLevel,
+  jobUpdatesLevel,
+  kafkaAclsLevel,
   kafkaLevel,
   kafkaParityLevel,
+  largeRecordsLevel,
   levelOf,
+  longIdsLevel,
+  manyProducersLevel,
+  membershipLevel,
+  namedTransactionsLevel,
   partitionAclsLevel,
   queuesLevel,
   raisingLevel,
+  removalLevel,
   requireLevel,
+  restoreOutcomeLevel,
   schemasLevel,
+  sessionTimeoutLevel,
+  sha512Level,
+  spilledIdsLevel,
+  subjectRevocationLevel,
   supportedFeatures,
   tieringLevel,
+  trimmedRecordsLevel,
+  unchangedKeysLevel,
   unsupportedFeature,
   whatLevelBrings,
 } from './features.ts';
+export { formerPasswordsMax, keptPassword, withFormerPasswords, withoutKeptPassword } from './former-passwords.ts';
 export type { BrokerHolding } from './holdings.ts';
 export { MetadataImage } from './image.ts';
+export * from './imports.ts';
 export { assertSafeForInternal, liftInternalLimits } from './internal-settings.ts';
 export { groupsTopic, isInternalTopic, partitionOfId, transactionsTopic } from './internal-topics.ts';
+export { kafkaOperations } from './kafka-operations.ts';
 export { kafkaSettings, longMax } from './kafka-settings.ts';
+export { levelDescriptions } from './level-descriptions.ts';
 export { joinSnapshotParts, snapshotParts } from './parts.ts';
+export { type SettingWithOption, settingsWithOptions, takesFalse } from './queue-options.ts';
+export { queueDeclarations } from './queue-settings.ts';
 export { effectiveQueueConfig, type QueueConfig } from './queues.ts';
 export { RefusedTopics } from './refused-topics.ts';
 export * from './remote-log.ts';
+export {
+  granularityLevel,
+  hasSegmentMarker,
+  keepsSegments,
+  recordExpiryLevel,
+  segmentGranularity,
+  segmentMarker,
+  segmentSettingAt,
+} from './retention-granularity.ts';
 export * from './schemas.ts';
+export * from './secured-data.ts';
 export * from './security.ts';
 export type { SecurityView } from './security-image.ts';
+export * from './servers.ts';
 export { assertNoConflict } from './setting-conflicts.ts';
 export type { TopicSetting } from './setting-declaration.ts';
 export { isTopicSettingName, type TopicSettingName, topicSettingNames, topicSettings } from './setting-table.ts';
+export { amountInWords, fullDescription, rangeSentence, withoutLinks } from './setting-text.ts';
 export { unknownTopicSetting } from './setting-values.ts';
 export {
   describeClusterConfig,
   describeKafkaSettings,
   describeTopicConfig,
   effectiveTopicConfig,
+  isBackedUp,
   isQueue,
   normalizeTopicConfig,
+  normalizeTopicConfigFor,
   schemaCompatibilityOf,
   type TopicConfig,
   type TopicConfigEntry,
@@ -56,9 +101,12 @@ export {
   validateClusterConfig,
   validateTopicConfig,
 } from './settings.ts';
+export { isOfRevokedSubject } from './subject-revocations.ts';
+export { topicDeclarations } from './topic-settings.ts';
 export {
   addingReplicas,
   assertRestored,
+  authorityOf,
   type BrokerImage,
   type BrokerState,
   backupCoordinatorOf,
@@ -67,6 +115,7 @@ export {
   comparePartitions,
   compareReassignments,
   compareText,
+  copyOrigin,
   type EndpointImage,
   emptyCluster,
   endpointOf,

@@ -2,8 +2,7 @@
  * Declares the settings that only job queues have. Validation, the coordinator's values, DescribeQueue, the client's options, the
  * flags of `fleetmq queue` and the manual are all derived from this table. Run `npm run generate` after a change.
  */
-import { jobDelayMaxMs } from '@fleetmq/shared';
-import { jobAttemptsMax, jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { jobAttemptsMax, jobDelayMaxMs, jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared';
 import {
   applicationsLevel,
   jobOptionsLevel,

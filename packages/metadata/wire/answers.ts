@@ -32,13 +32,14 @@ import type { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import {
   apiVersion,
+  authorityOf,
   endpointOf,
+  importIdOf,
   type ListenerName,
   type MetadataImage,
   requireSchema,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { authorityOf, importIdOf } from '@fleetmq/metadata/internal';
 import { DomainError, type ErrorName, isTopicName, toResultError } from '@fleetmq/shared';
 import { brokerToProto, durationToProto, topicToProto } from './common.ts';
 import { newestSchemaToProto, schemaSummaryToProto, schemaToProto } from './schemas.ts';

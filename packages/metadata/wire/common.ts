@@ -21,14 +21,16 @@ import {
   effectiveTopicConfig,
   endpointOf,
   hasLevel,
+  importIdOf,
   isQueue,
+  jobOptionsLevel,
+  jobUpdatesLevel,
   type ListenerName,
   type MetadataImage,
   type PartitionImage,
   type TopicConfigEntry,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { importIdOf, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { newestSchemaToProto } from './schemas.ts';
 import { brokerStateToProto, endpointToProto, partitionToProto } from './values.ts';

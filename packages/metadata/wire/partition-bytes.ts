@@ -7,7 +7,7 @@
 
 import { toBinary } from '@bufbuild/protobuf';
 import { PartitionStateSchema } from '@fleetmq/gen/controller/metadata_log';
-import { MetadataEventField, PartitionMetadataField, PartitionStateField } from '@fleetmq/gen/internal';
+import { MetadataEventField, PartitionMetadataField, PartitionStateField } from '@fleetmq/gen/fields';
 import type { PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, type TopicId, varintSize, type WireWriter } from '@fleetmq/shared';
 import { partitionStateMessage } from './values.ts';

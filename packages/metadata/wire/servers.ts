@@ -1,7 +1,7 @@
 /** Converts the registry of servers between `controller/servers.proto` and its image. */
 import { create } from '@bufbuild/protobuf';
 import { type ServerRegistryState, ServerRegistryStateSchema, type ServerState } from '@fleetmq/gen/controller/servers';
-import type { ServerImage, ServerRegistry } from '@fleetmq/metadata/internal';
+import type { ServerImage, ServerRegistry } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, toSafeInteger } from '@fleetmq/shared';
 
 export function registryToProto(registry: ServerRegistry): ServerRegistryState {

@@ -12,7 +12,7 @@ import {
   PartitionMoveSchema,
 } from '@fleetmq/gen/controller/metadata_log';
 import { RemoteLogStateSchema } from '@fleetmq/gen/controller/remote_log';
-import { MetadataSnapshotField, PartitionMetadataField, PartitionStateField } from '@fleetmq/gen/internal';
+import { MetadataSnapshotField, PartitionMetadataField, PartitionStateField } from '@fleetmq/gen/fields';
 import type {
   MetadataSnapshotImage,
   PartitionImage,
@@ -23,6 +23,7 @@ import type {
 import {
   type BrokerId,
   DomainError,
+  equalBytes,
   type FieldTable,
   type LeaderEpoch,
   type PartitionEpoch,
@@ -37,7 +38,6 @@ import {
   WireReader,
   WireWriter,
 } from '@fleetmq/shared';
-import { equalBytes } from '@fleetmq/shared/internal';
 import { snapshotFromProto } from './log.ts';
 import { remoteLogFromProto } from './remote-log.ts';
 import { brokerIdFromProto, moveFromProto, topicIdFromProto, uncleanElectionFromProto } from './values.ts';

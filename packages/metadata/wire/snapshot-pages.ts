@@ -9,7 +9,7 @@
 
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type MetadataSnapshot, MetadataSnapshotSchema } from '@fleetmq/gen/controller/metadata_log';
-import { MetadataSnapshotField } from '@fleetmq/gen/internal';
+import { MetadataSnapshotField } from '@fleetmq/gen/fields';
 import {
   type BrokerImage,
   compareText,

@@ -30,7 +30,10 @@ import {
   type BrokerImage,
   type BrokerState,
   type ClusterImage,
+  copyOrigin,
   type EndpointImage,
+  importPositionFromProto,
+  importPositionToProto,
   type ListenerName,
   type PartitionImage,
   type PartitionMove,
@@ -39,7 +42,6 @@ import {
   type TopicImage,
   type UncleanElection,
 } from '@fleetmq/metadata';
-import { copyOrigin, importPositionFromProto, importPositionToProto } from '@fleetmq/metadata/internal';
 import {
   type BrokerEpoch,
   type BrokerId,

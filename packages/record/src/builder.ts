@@ -6,7 +6,7 @@
  * Invariant: the batch's records are exactly the appended bytes, in order, and `validateProduced` accepts the batch
  * under the same limits.
  */
-import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
+import { HeaderTag, RecordTag } from '@fleetmq/gen/fields';
 import {
   assert,
   type BufferPool,

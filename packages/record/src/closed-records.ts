@@ -4,7 +4,7 @@
  *
  * Invariant: the records follow `headerRoom` bytes of memory that nothing else writes to until the batch is built.
  */
-import { RecordBatchTag } from '@fleetmq/gen/internal';
+import { RecordBatchTag } from '@fleetmq/gen/fields';
 import { type Checksum, type Lease, varintSize, writeVarint } from '@fleetmq/shared';
 import { type Codec, compressesInBackground } from './compression.ts';
 import { encodeHeader } from './encode.ts';

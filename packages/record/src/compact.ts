@@ -10,17 +10,17 @@
  * A batch loses its idempotency key with its first removed record, because its content can no longer be compared. Erasing
  * keeps the key, so that a late retry is refused instead of storing the erased record again.
  */
-import { RecordBatchTag } from '@fleetmq/gen/internal';
+import { RecordBatchTag } from '@fleetmq/gen/fields';
 import {
   type Checksum,
   concatBytes,
   DomainError,
+  inSlices,
   type Timers,
   WireReader,
   WireWriter,
   writePaddedVarint,
 } from '@fleetmq/shared';
-import { inSlices } from '@fleetmq/shared/internal';
 import type { Codec } from './compression.ts';
 import type { OpenBatch } from './decode.ts';
 import { eachRecordOf } from './each-record.ts';

@@ -1,5 +1,5 @@
 /** Visits the records of a batch as bulk work. */
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { StepMeter, type Steps } from '@fleetmq/shared';
 import type { OpenBatch } from './decode.ts';
 import { type RecordView, viewRecords } from './record-view.ts';
 

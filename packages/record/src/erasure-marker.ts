@@ -1,5 +1,5 @@
 /** Builds the marker that erasure.ts reads. It has no producer, so it affects no producer or transaction state. */
-import { ErasureField } from '@fleetmq/gen/internal';
+import { ErasureField } from '@fleetmq/gen/fields';
 import { assert, concatBytes, WireWriter } from '@fleetmq/shared';
 import { encodeHeader } from './encode.ts';
 import type { Erasure } from './erasure.ts';

@@ -1,5 +1,5 @@
 /** Reads erasure markers: control batches that remove the records of one key from a range of their partition. */
-import { ErasureField } from '@fleetmq/gen/internal';
+import { ErasureField } from '@fleetmq/gen/fields';
 import { readBytes, readUint53, visitFields, WireReader } from '@fleetmq/shared';
 import type { FrameCursor } from './frames.ts';
 import { type BatchHeader, readBatchHeader } from './header.ts';

@@ -4,7 +4,7 @@
  * Invariant: nothing that the sender declares is stored unchecked. The records pass the checks of a produced batch, except
  * that their offsets may have holes, and the header is derived from them, so it has no producer and no control bit.
  */
-import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
+import { HeaderTag, RecordTag } from '@fleetmq/gen/fields';
 import { type Checksum, concatBytes, DomainError, WireReader, WireWriter, wireBytes } from '@fleetmq/shared';
 import {
   type Codecs,

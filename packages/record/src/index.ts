@@ -14,9 +14,22 @@ export {
   requireCodec,
 } from './compression.ts';
 export { type OpenBatch, type OpenBatchOptions, openBatch, openBatchInBackground, readOffsets } from './decode.ts';
+export { type Digest, DigestBuilder, isSameDigest } from './digest.ts';
+export { eachRecordOf } from './each-record.ts';
+export { type Erasure, erases, erasureAt, erasureOf, isErasureMarker } from './erasure.ts';
+export { erasureBatch } from './erasure-marker.ts';
 export { batchOfFrame, FrameCursor, type FrameStatus, nextValidFrame, splitFrames } from './frames.ts';
 export { halveBatch } from './halves.ts';
-export { type BatchHeader, readBatchHeader, readTrailer, recordsChecksum, Trailer } from './header.ts';
+export {
+  type BatchHeader,
+  decodeText,
+  emptyHeader,
+  readBatchHeader,
+  readTrailer,
+  recordsChecksum,
+  Trailer,
+} from './header.ts';
+export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';
 export {
   type InflateFramesOptions,
   type InflateOptions,
@@ -24,6 +37,7 @@ export {
   inflateFrames,
   UnreadableFrameError,
 } from './inflate.ts';
+export { headersMaxOf, manyHeadersMax, ordinaryBytesMax, transcodingLimitsOf } from './large-records.ts';
 export {
   attribute,
   batchField,
@@ -50,6 +64,7 @@ export {
 } from './limits.ts';
 export { looseRecords } from './loose.ts';
 export { type EndOfTransaction, markerBatch } from './marker.ts';
+export { asTransactional, transactionalIdsOf, withBaseSequence } from './producer-fields.ts';
 export {
   type DecodedRecord,
   decodeRecords,
@@ -58,6 +73,7 @@ export {
   recordBytesField,
   viewRecords,
 } from './record-view.ts';
+export { hasSameRecords } from './same-records.ts';
 export {
   frameEnds,
   frameSize,
@@ -66,7 +82,10 @@ export {
   type SealableBatch,
   type SealedFrame,
   sealFrame,
+  sealInto,
 } from './seal.ts';
+export { type SingleRecord, singleRecordsOf } from './single-records.ts';
+export { BatchSlices } from './slices.ts';
 export { readTimestampMs, timestampBytesMax, writeTimestamp } from './timestamp.ts';
 export { type ValidatedBatch, validateProduced } from './validate.ts';
 export { type CompressedRecords, inspectCompressed, verifyCompressed } from './verify.ts';

@@ -29,7 +29,7 @@ import {
   RecordBatchField,
   RecordBatchTag,
   RecordField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 
 /** Field numbers of RecordBatch. */
 export const batchField = RecordBatchField;

@@ -2,8 +2,7 @@
  * Lets a leader set the producer's fields of a batch whose caller left them out. The fields are appended, which works because protobuf
  * keeps the last value of a field. The records, and therefore their checksum, stay as they are.
  */
-import { fieldTag, WireWriter, wireVarint } from '@fleetmq/shared';
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { fieldTag, StepMeter, type Steps, WireWriter, wireVarint } from '@fleetmq/shared';
 import { openBatch } from './decode.ts';
 import { attribute, batchField, recordField } from './layout.ts';
 import { RecordCursor, recordBytesField } from './record-view.ts';

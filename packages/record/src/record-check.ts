@@ -5,7 +5,7 @@
  * Only the structure is checked: field types, lengths, UTF-8 in header keys and the range of timestamps. Nothing is
  * allocated per record, and keys and values are never decoded. Only compaction may set `offset_delta`.
  */
-import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
+import { HeaderTag, RecordTag } from '@fleetmq/gen/fields';
 import { WireReader, wireVarint } from '@fleetmq/shared';
 import { asCorruptBatch, decodeText } from './header.ts';
 import { recordField, recordTag } from './layout.ts';

@@ -5,7 +5,7 @@
  *
  * Invariant: offsets increase from `base_offset` to `base_offset + last_offset_delta`. Anything else is CORRUPT_BATCH.
  */
-import { HeaderTag } from '@fleetmq/gen/internal';
+import { HeaderTag } from '@fleetmq/gen/fields';
 import { type Offset, WireReader, WireWriter, wireBytes, wireVarint } from '@fleetmq/shared';
 import type { RecordHeader } from './builder.ts';
 import type { OpenBatch } from './decode.ts';

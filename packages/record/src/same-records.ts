@@ -2,7 +2,7 @@
  * Decides whether a produced batch is a retry of a stored one. Their keys, values and headers must be equal. Timestamps, compression
  * and the order of a record's fields may differ, because a caller may build its request again for each attempt.
  */
-import { equalBytes, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { equalBytes, StepMeter, type Steps } from '@fleetmq/shared';
 import type { OpenBatch } from './decode.ts';
 import { type RecordView, viewRecords } from './record-view.ts';
 

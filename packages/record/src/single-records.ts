@@ -2,7 +2,7 @@
  * Splits a stored batch into batches of one record each, for readers that may see only some keys. These show nothing of the
  * batch's other records or of its producer. An erasure marker stays one batch, and counts as a record of its key.
  */
-import { FetchPartitionResponseField, RecordBatchTag, RecordTag } from '@fleetmq/gen/internal';
+import { FetchPartitionResponseField, RecordBatchTag, RecordTag } from '@fleetmq/gen/fields';
 import { WireWriter } from '@fleetmq/shared';
 import type { OpenBatch } from './decode.ts';
 import { type Erasure, erasureOf } from './erasure.ts';

@@ -2,7 +2,7 @@
  * Cuts a stored batch into smaller, uncompressed ones, for a reader that must not get all of its records at once. Each record keeps
  * its offset, timestamp and bytes. A slice begins and ends with a record, so it shows exactly which offsets its reader has received.
  */
-import { RecordBatchTag, RecordTag } from '@fleetmq/gen/internal';
+import { RecordBatchTag, RecordTag } from '@fleetmq/gen/fields';
 import { WireWriter } from '@fleetmq/shared';
 import type { OpenBatch } from './decode.ts';
 import { encodeHeader } from './encode.ts';

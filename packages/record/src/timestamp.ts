@@ -3,7 +3,7 @@
  * precision is truncated. Times outside the years 1 to 9999 are refused, because protobuf's JSON format cannot
  * represent them.
  */
-import { TimestampTag } from '@fleetmq/gen/internal';
+import { TimestampTag } from '@fleetmq/gen/fields';
 import { type WireReader, writeVarint } from '@fleetmq/shared';
 import { corruptBatch } from './limits.ts';
 

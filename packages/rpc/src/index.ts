@@ -1,4 +1,4 @@
-export { Call, type CallSource } from './call/call.ts';
+export { Call, type CallSource, DeadlinePassed } from './call/call.ts';
 export {
   type CallEnvironment,
   type CallObservation,
@@ -12,9 +12,13 @@ export {
   toDomainError,
   toErrorResponse,
 } from './call/errors.ts';
-export { readRequestField, traitsOf } from './call/method-table.ts';
+export { methodTable, readRequestField, traitsOf } from './call/method-table.ts';
 export { observeCalls } from './call/metrics.ts';
+export { type OnLeft, type Push, pushKey } from './call/push.ts';
+export * from './call/refusals.ts';
+export { retryPolicy } from './call/retry-policy.ts';
 export * from './call/routes.ts';
+export { headerReader } from './call/routes.ts';
 export { decodeRequest, typedAsRaw } from './call/typed-routes.ts';
 export { type ConnectParts, connectHandler } from './connect/router.ts';
 export { bridgeRaw, bridgeRoute, deadlineInterceptor, errorInterceptor } from './connect/standalone.ts';
@@ -26,13 +30,23 @@ export {
   type RawBidiCall,
   type RawCallOptions,
 } from './lane/client.ts';
-export { messageLength, type OwnedMessage, type RawMessage } from './lane/frames.ts';
+export {
+  buffersOf,
+  discardMessage,
+  messageLength,
+  type OwnedMessage,
+  piecesOf,
+  type RawMessage,
+  sizeOf,
+  slicesOf,
+} from './lane/frames.ts';
 export { createRpcPool, type RpcPool, type RpcPoolOptions } from './lane/pool.ts';
 export { createLane, type Lane, type LaneOptions } from './lane/server.ts';
 export type { ClientTls } from './lane/session.ts';
 export { createLocalTransport } from './local/transport.ts';
-export { connectionKey, type PeerConnection } from './server/connection.ts';
+export { connectionKey, type PeerConnection, retireConnection, whenClosed } from './server/connection.ts';
 export { DropWatch } from './server/drop-watch.ts';
+export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';
 export {
   createHealthState,
   type HealthOptions,
@@ -42,9 +56,16 @@ export {
 } from './server/health-service.ts';
 export type { KafkaSocket } from './server/kafka-socket.ts';
 export { listenerLimitsOf, listenerSettings, observeResponses } from './server/listener-settings.ts';
+export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/node-conditions.ts';
+export { onLane } from './server/on-lane.ts';
 export { reflectionRoutes } from './server/reflection.ts';
+export { budgetFull, uncountedBytesMax } from './server/response-writer.ts';
 export * from './server/rpc-server.ts';
 export { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';
 export { createSniffingServer, type SniffingServer, type SniffingServerOptions } from './server/rpc-server-listener.ts';
+export { isEndedByServer } from './server/server-ends.ts';
 export * from './server/tls.ts';
 export { openTransportSecurity, type TransportSecurity } from './server/transport-security.ts';
+export { isTestedNode, testedNodeVersions } from './tested-node.ts';
+export { streamHeaders } from './web/stream-headers.ts';
+export { type Ending, type StreamRoute, WebCall, type WebProtocol } from './web/web-call.ts';

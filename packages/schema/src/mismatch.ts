@@ -1,5 +1,4 @@
-import { DomainError } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { DomainError, recognizeAcrossCopies } from '@fleetmq/shared';
 
 /** A value does not match its schema. */
 export class Mismatch extends DomainError {

@@ -15,16 +15,18 @@ import {
   Authorizer,
   type Caller,
   decodeSubject,
+  denialDetails,
+  hasKafkaRules,
   peerHost,
   Quotas,
   Rights,
   type SecurityMetadata,
   type Subject,
+  scopeHint,
   unknownGroups,
 } from '@fleetmq/security';
-import { denialDetails, hasKafkaRules, scopeHint } from '@fleetmq/security/internal';
+import type { KeySelection } from '@fleetmq/shared';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { LRUCache } from 'lru-cache';
 import { type Admission, aclVersionHeader, admissionKey, callerHeader, userOf } from './admission.ts';

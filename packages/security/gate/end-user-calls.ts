@@ -1,9 +1,9 @@
 /** What the handlers of end users' writes and job calls share, in gateways and in brokers. */
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
 import type { Subject } from '@fleetmq/security';
-import { grantedKeys, hasKeys, memberGrantsFor } from '@fleetmq/security/internal';
+import { grantedKeys, hasKeys, memberGrantsFor } from '@fleetmq/security';
+import type { KeySelection } from '@fleetmq/shared';
 import { DomainError } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
 import { admissionKey, type CallValues, rightsOf } from './admission.ts';
 
 /** Returns the caller, also a forwarded one, if its token has a subject or key grants. */

@@ -1,6 +1,16 @@
 export { AccessGate, type AccessGateOptions, type Credentials } from './access-gate.ts';
-export { callerHeaders, callerOf, ownCallValues, rightsOf, topicAccessOf, userOf } from './admission.ts';
+export {
+  auditSourceOf,
+  type CallValues,
+  callerHeaders,
+  callerOf,
+  ownCallValues,
+  rightsOf,
+  topicAccessOf,
+  userOf,
+} from './admission.ts';
 export { type ClientAccess, type ClientAccessDeps, createClientAccess } from './client-access.ts';
+export * from './end-user-calls.ts';
 export { gateCallOf, type Handler, streamsResponses, wrapHandlers } from './handlers.ts';
 export { admitCall, protectClientRoutes, protectInternalRoutes } from './protect.ts';
 export type { Permission, Rule } from './rule.ts';

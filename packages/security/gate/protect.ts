@@ -7,9 +7,8 @@
 import { type DescMethod, type JsonObject, type Message, ScalarType, toJson } from '@bufbuild/protobuf';
 import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
-import { freezeRequest, isSubjectRevoked } from '@fleetmq/security/internal';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { type Relay, relaying } from '@fleetmq/shared/internal';
+import { freezeRequest, isSubjectRevoked } from '@fleetmq/security';
+import { DomainError, isDomainError, type Relay, relaying } from '@fleetmq/shared';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import { type Admission, admissionKey, unrestrictedAdmission } from './admission.ts';
 import {

@@ -3,7 +3,7 @@
  * used. A raw handler sees this as a drain: it takes no more requests, responds to those that it has accepted and sends
  * its cursor. A typed handler has no drain signal and is aborted. Either way, the stream's status gives the cause.
  */
-import { revocationKeyOf } from '@fleetmq/security/internal';
+import { revocationKeyOf } from '@fleetmq/security';
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import type { Admission } from './admission.ts';

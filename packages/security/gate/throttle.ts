@@ -12,20 +12,20 @@ import { type Duration, DurationSchema, durationMs } from '@bufbuild/protobuf/wk
 import { createContextKey } from '@connectrpc/connect';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { messageLength, type RawMessage } from '@fleetmq/rpc';
-import { pushKey } from '@fleetmq/rpc/internal';
+import { messageLength, pushKey, type RawMessage } from '@fleetmq/rpc';
 import type { QuotaClient, QuotaLimit } from '@fleetmq/security';
 import {
   concatBytes,
   DomainError,
+  LimitExceeded,
   pause,
   readBytes,
+  runningMs,
   type Timer,
   visitFields,
   WireReader,
   whenAborted,
 } from '@fleetmq/shared';
-import { LimitExceeded, runningMs } from '@fleetmq/shared/internal';
 import type { AccessGate } from './access-gate.ts';
 import { type CallValues, callerOf, userOf } from './admission.ts';
 import { type Context, type Handler, isRaw, streamsRequests, streamsResponses } from './handlers.ts';

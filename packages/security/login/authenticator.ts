@@ -4,11 +4,9 @@
  * metadata waits for them. A call with an invalid token is refused, even if it also has a valid certificate.
  */
 
-import { keptPassword } from '@fleetmq/metadata/internal';
-import { type Caller, checkPrincipal } from '@fleetmq/security';
-import { isSubjectRevoked, subjectOfCertificate } from '@fleetmq/security/internal';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { endUserTokenPrefix } from '@fleetmq/shared/internal';
+import { keptPassword } from '@fleetmq/metadata';
+import { type Caller, checkPrincipal, isSubjectRevoked, subjectOfCertificate } from '@fleetmq/security';
+import { DomainError, endUserTokenPrefix, isDomainError } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { BasicLogins } from './basic-logins.ts';
 import type { Connection, Credentials, LoginDeps } from './deps.ts';

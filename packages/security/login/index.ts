@@ -2,4 +2,6 @@
 export type { LoginDeps, LoginMethod } from './deps.ts';
 export { createLogins, type Logins } from './logins.ts';
 export { readPasswordFile } from './password-file.ts';
+export * from './scoped-ids.ts';
+export * from './secret-digest.ts';
 export { saltKeyId } from './token-keys.ts';

@@ -1,7 +1,6 @@
 /** Limits how fast passwords can be guessed, and how much CPU time PLAIN logins can use. All limits are per node. */
 
-import { type Clock, Semaphore } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { type Clock, LimitExceeded, Semaphore } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { Attempt } from './refusals.ts';
 

@@ -1,8 +1,6 @@
 /** Ties each `keys_from` grant of a new token to its table's current ID, so that a recreated table grants the token nothing. */
-import { isQueue, requireLevel } from '@fleetmq/metadata';
-import { membershipLevel } from '@fleetmq/metadata/internal';
-import type { Caller } from '@fleetmq/security';
-import type { ScopeGrant } from '@fleetmq/security/internal';
+import { isQueue, membershipLevel, requireLevel } from '@fleetmq/metadata';
+import type { Caller, ScopeGrant } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
 

@@ -12,8 +12,7 @@ import {
 } from '@fleetmq/gen/common/metadata';
 import { ScramConversationSchema } from '@fleetmq/gen/controller/tokens';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { DomainError, randomId } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded, randomId } from '@fleetmq/shared';
 import type { ClearPasswords } from './clear-passwords.ts';
 import type { LoginDeps } from './deps.ts';
 import type { LoginThrottle } from './login-limits.ts';

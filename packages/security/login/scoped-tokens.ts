@@ -4,8 +4,7 @@
  * certificate or the OIDC token), and with a Logout of the creator's session. It survives the mere expiry of that session,
  * because a backend replaces its session regularly while its browsers still use their tokens.
  */
-import { partitionAclsLevel, requireLevel } from '@fleetmq/metadata';
-import { endUsersLevel } from '@fleetmq/metadata/internal';
+import { endUsersLevel, partitionAclsLevel, requireLevel } from '@fleetmq/metadata';
 import type { Caller } from '@fleetmq/security';
 import {
   checkTokenScope,
@@ -13,9 +12,8 @@ import {
   requireOperationLevel,
   type ScopeGrant,
   type TokenScope,
-} from '@fleetmq/security/internal';
-import { DomainError, randomId } from '@fleetmq/shared';
-import { endUserTokenPrefix } from '@fleetmq/shared/internal';
+} from '@fleetmq/security';
+import { DomainError, endUserTokenPrefix, randomId } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { issueToken, lastExpiryOf } from './tokens.ts';

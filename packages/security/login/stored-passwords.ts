@@ -4,7 +4,7 @@
  * Neither the responses nor the work may reveal whether a user exists, so an unknown user has a fake credential.
  */
 import type { UserEntry } from '@fleetmq/metadata';
-import { formerPasswordsMax, keptPassword } from '@fleetmq/metadata/internal';
+import { formerPasswordsMax, keptPassword } from '@fleetmq/metadata';
 import { type ScramCredential, scramIterations } from '@fleetmq/security/scram';
 import { DomainError, pause } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';

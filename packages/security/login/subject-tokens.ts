@@ -5,11 +5,10 @@
  * A token's version was committed before the token existed, so every later revocation ends it.
  */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { hasLevel, requireLevel } from '@fleetmq/metadata';
-import { subjectRevocationLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, requireLevel, subjectRevocationLevel } from '@fleetmq/metadata';
 import { LatestMetadata } from '@fleetmq/metadata/link';
 import type { Caller } from '@fleetmq/security';
-import { checkSubject } from '@fleetmq/security/internal';
+import { checkSubject } from '@fleetmq/security';
 import { apiVersion, DomainError } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
 

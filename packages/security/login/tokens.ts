@@ -3,7 +3,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { TokenClaimsSchema } from '@fleetmq/gen/controller/tokens';
 import type { UserEntry } from '@fleetmq/metadata';
 import type { Caller, Session } from '@fleetmq/security';
-import { checkTokenScope, toWireScope } from '@fleetmq/security/internal';
+import { checkTokenScope, toWireScope } from '@fleetmq/security';
 import type { LoginDeps } from './deps.ts';
 import type { TokenKeys } from './token-keys.ts';
 

@@ -2,8 +2,7 @@
  * Decides accesses by the ACLs in a node's metadata and by the scope of the caller's token. Decisions are cached per
  * subject object, and discarded as soon as any ACL changes.
  */
-import { type AclRule, type Grant, hasLevel, type MetadataImage } from '@fleetmq/metadata';
-import { kafkaAclsLevel } from '@fleetmq/metadata/internal';
+import { type AclRule, type Grant, hasLevel, kafkaAclsLevel, type MetadataImage } from '@fleetmq/metadata';
 import { type Access, AclIndex, covers, dividesTopic } from './acl-index.ts';
 import { broaderOperations, isClusterCreate } from './kafka-rules.ts';
 import type { Subject } from './subject.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { AclOperation, Grant } from '@fleetmq/metadata';
-import { fromLatin1, type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
+import { fromLatin1, type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared';
 import { type Access, covers } from './acl-index.ts';
 import { type MemberGrant, memberGrantsFor } from './member-grant.ts';
 

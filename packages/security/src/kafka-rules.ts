@@ -2,8 +2,15 @@
  * Recognizes the rules that take effect only at `kafkaAclsLevel`: those for a certificate's whole subject, and those for the
  * operations that came from Kafka. Earlier releases stored rules for subjects and for CREATE on the cluster, and ignored them.
  */
-import { type AclOperation, type AclRule, type FeatureLevels, type Grant, requireLevel } from '@fleetmq/metadata';
-import { kafkaAclsLevel, kafkaOperations } from '@fleetmq/metadata/internal';
+import {
+  type AclOperation,
+  type AclRule,
+  type FeatureLevels,
+  type Grant,
+  kafkaAclsLevel,
+  kafkaOperations,
+  requireLevel,
+} from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { parseDistinguishedName } from './distinguished-name.ts';
 

@@ -3,7 +3,7 @@
  * every check denies them unless a gateway has read the table and passes the keys to `Rights.forKeys`.
  */
 import type { AclOperation, Grant } from '@fleetmq/metadata';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { toLatin1 } from '@fleetmq/shared';
 import { covers } from './acl-index.ts';
 
 export interface MemberGrant {

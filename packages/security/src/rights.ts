@@ -3,8 +3,7 @@
  * resource and never on whether it exists. A check of a topic without a partition requires the whole topic.
  */
 import type { AclOperation, ResourceType } from '@fleetmq/metadata';
-import type { DomainError } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
+import type { DomainError, KeySelection } from '@fleetmq/shared';
 import type { Access } from './acl-index.ts';
 import type { Authorizer } from './authorizer.ts';
 import { grantedKeys, hasKeys, keysOutside } from './end-user.ts';

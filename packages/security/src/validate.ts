@@ -2,8 +2,7 @@
  * Validates ACLs and grants, and brings them into canonical form. A rule that could never match is refused, because a
  * mistyped deny rule would otherwise protect nothing without anyone noticing. Every function throws INVALID_REQUEST.
  */
-import { type AclRule, aclOperations, type Grant, resourceTypes } from '@fleetmq/metadata';
-import { kafkaOperations } from '@fleetmq/metadata/internal';
+import { type AclRule, aclOperations, type Grant, kafkaOperations, resourceTypes } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { partitionType } from './wire-grant.ts';
 

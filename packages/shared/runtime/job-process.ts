@@ -12,16 +12,18 @@ import { readFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import {
+  afterRunning,
   type Clock,
   DomainError,
   type ErrorName,
   isDomainError,
+  LimitExceeded,
   type Logger,
   Semaphore,
+  shortages,
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { afterRunning, LimitExceeded, shortages } from '@fleetmq/shared/internal';
 import { collect, externalBytes } from './host/collector.ts';
 import { detectedMemoryLimit, statedMemoryLimit } from './host/host-memory.ts';
 import { MemoryGuard } from './host/memory-guard.ts';

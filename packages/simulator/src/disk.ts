@@ -13,11 +13,14 @@ import {
   type DiskFile,
   DomainError,
   type FileStatus,
+  type Finding,
   type OpenMode,
   type OpenOptions,
   type Random,
+  type Subject,
+  shortageFinding,
+  shortages,
 } from '@fleetmq/shared';
-import { type Finding, type Subject, shortageFinding, shortages } from '@fleetmq/shared/internal';
 import type { SimProcess } from './process.ts';
 
 /** A disk's fault settings. Each node has one such object, which survives crashes. */

@@ -1,8 +1,7 @@
 /** What a service's composition root gives its telemetry, and what it gets back. */
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
-import type { Logger } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
+import type { Conditions, Logger } from '@fleetmq/shared';
 import { type MetricsRegistry, setting } from '@fleetmq/shared/node';
 import { z } from 'zod';
 

@@ -8,6 +8,7 @@ import * as os from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { prepareLocalSecurity } from '@fleetmq/certificates';
 import type { Client } from '@fleetmq/client/node';
+import { diskSpaceOf } from '@fleetmq/shared/node';
 import {
   type FleetProcesses,
   type FleetProcessesOptions,
@@ -15,7 +16,6 @@ import {
   fleetSize,
   startFleetProcesses,
 } from '@fleetmq/shared/runtime/fleet';
-import { diskSpaceOf } from '@fleetmq/shared/runtime/internal';
 import { checkChoice, checkKeys, checkRoles } from './options.ts';
 import { connectAdministrator, type FleetSecurity, fleetSecurityOf, type Secured } from './security.ts';
 import { temporaryFolder } from './temporary-folder.ts';

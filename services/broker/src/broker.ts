@@ -22,6 +22,7 @@ import {
   type TransportSecurity,
 } from '@fleetmq/rpc';
 import { processChecker } from '@fleetmq/schema/process';
+import type { Claim } from '@fleetmq/shared';
 import {
   type BrokerId,
   type Clock,
@@ -33,22 +34,24 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
-import type { Claim } from '@fleetmq/shared/internal';
 import {
+  addBudgetMetric,
   addDiskMetrics,
   addProcessMetrics,
+  allocateServerBuffer,
   type DataFolder,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
   nodeRandom,
   nodeTimers,
+  observeProcess,
   openDataFolder,
   Readiness,
+  RunRecord,
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { addBudgetMetric, allocateServerBuffer, observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { BrokerConfig } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';

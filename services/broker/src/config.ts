@@ -6,8 +6,14 @@
  * leader, and the HTTP/2 buffers of each connection. docs/operating/deployment.md gives the totals.
  */
 import { listenerSettings } from '@fleetmq/rpc';
-import { listenAddress, securitySettings, setting } from '@fleetmq/shared/node';
-import { logSettings, memorySettings, schemaSettings } from '@fleetmq/shared/runtime/internal';
+import {
+  listenAddress,
+  logSettings,
+  memorySettings,
+  schemaSettings,
+  securitySettings,
+  setting,
+} from '@fleetmq/shared/node';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 

@@ -1,8 +1,14 @@
 /**
  * The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own.
  */
-import { controllerSecuritySettings, listenAddress, setting } from '@fleetmq/shared/node';
-import { logSettings, memorySettings, schemaSettings } from '@fleetmq/shared/runtime/internal';
+import {
+  controllerSecuritySettings,
+  listenAddress,
+  logSettings,
+  memorySettings,
+  schemaSettings,
+  setting,
+} from '@fleetmq/shared/node';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 

@@ -4,7 +4,7 @@
  * Apart from the OTEL_* variables of its telemetry, it reads no environment variables and keeps no global state.
  */
 
-import { authorityOf } from '@fleetmq/metadata/internal';
+import { authorityOf } from '@fleetmq/metadata';
 import {
   createHealthState,
   type HealthState,
@@ -21,11 +21,12 @@ import {
   type Logger,
   type Random,
   releaseVersion,
+  type SupervisedTask,
   silentLogger,
   type Timers,
+  taskFailing,
   whenAborted,
 } from '@fleetmq/shared';
-import { type SupervisedTask, taskFailing } from '@fleetmq/shared/internal';
 import {
   addDiskMetrics,
   addProcessMetrics,
@@ -35,12 +36,13 @@ import {
   nodeClock,
   nodeRandom,
   nodeTimers,
+  observeProcess,
   openDataFolder,
   Readiness,
+  RunRecord,
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';

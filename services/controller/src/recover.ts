@@ -12,7 +12,7 @@
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { authorityOf } from '@fleetmq/metadata/internal';
+import { authorityOf } from '@fleetmq/metadata';
 import { emptyConfState } from '@fleetmq/raft';
 import {
   type BrokerId,

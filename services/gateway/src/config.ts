@@ -1,7 +1,13 @@
 /** The gateway's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
 import { listenerSettings } from '@fleetmq/rpc';
-import { listenAddress, securitySettings, setting } from '@fleetmq/shared/node';
-import { logSettings, memorySettings, schemaSettings } from '@fleetmq/shared/runtime/internal';
+import {
+  listenAddress,
+  logSettings,
+  memorySettings,
+  schemaSettings,
+  securitySettings,
+  setting,
+} from '@fleetmq/shared/node';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 

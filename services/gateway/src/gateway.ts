@@ -17,20 +17,27 @@ import {
   type TransportSecurity,
 } from '@fleetmq/rpc';
 import { processChecker } from '@fleetmq/schema/process';
-import { withReserve } from '@fleetmq/security/internal';
+import { withReserve } from '@fleetmq/security';
 import {
   type BufferPool,
   type Checksum,
   type Clock,
+  Conditions,
   type DomainError,
+  idleBufferUser,
+  LimitLog,
   type Logger,
+  openServerBuffers,
   type Random,
   releaseVersion,
+  type Subject,
   type Timers,
 } from '@fleetmq/shared';
-import { Conditions, idleBufferUser, LimitLog, openServerBuffers, type Subject } from '@fleetmq/shared/internal';
 import {
+  addBudgetMetric,
   addProcessMetrics,
+  afterAccepting,
+  allocateServerBuffer,
   checkOidcSettings,
   countWrites,
   MetricsRegistry,
@@ -38,16 +45,11 @@ import {
   nodeClock,
   nodeRandom,
   nodeTimers,
+  observeProcess,
   Readiness,
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import {
-  addBudgetMetric,
-  afterAccepting,
-  allocateServerBuffer,
-  observeProcess,
-} from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';

@@ -12,11 +12,9 @@ import {
   type TlsFiles,
   type TransportSecurity,
 } from '@fleetmq/rpc';
-import { withReserve } from '@fleetmq/security/internal';
-import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
-import { nearCapacity, ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
-import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
-import { ampleBytes } from '@fleetmq/shared/runtime/internal';
+import { withReserve } from '@fleetmq/security';
+import { type BufferPool, DomainError, type Logger, nearCapacity, ordinaryBufferBytesMax } from '@fleetmq/shared';
+import { ampleBytes, latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
 import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import type { GatewayConfig } from './config.ts';
 import type { BrokerAddress } from './domain/kafka-brokers.ts';

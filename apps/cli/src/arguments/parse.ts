@@ -6,7 +6,7 @@
  *     end        end | OFFSET | @TIME
  */
 import * as units from '@fleetmq/shared';
-import { jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared';
 import { UsageError } from '../failure.ts';
 import { parseTime } from './time.ts';
 

@@ -1,5 +1,5 @@
 /** Decides from a queue setting's declaration how its flag is written, and converts the flag's text to the client's value. */
-import { amountAsTyped, type SettingWithOption, takesFalse } from '@fleetmq/metadata/queue-options/internal';
+import { amountAsTyped, type SettingWithOption, takesFalse } from '@fleetmq/metadata/queue-options';
 import { parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
 import { parseLimitCount, parseLimitDuration, parsePositive, parseRateLimit } from './parse.ts';
 

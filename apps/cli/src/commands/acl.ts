@@ -1,8 +1,7 @@
 /** `fleetmq acl`. */
 
 import type { AclDecision, AclListing, Admin, Client } from '@fleetmq/client';
-import { canonicalHost } from '@fleetmq/security';
-import { certificateNamedBy } from '@fleetmq/security/internal';
+import { canonicalHost, certificateNamedBy } from '@fleetmq/security';
 import { chunksOf } from '@fleetmq/shared';
 import {
   formatGrant,

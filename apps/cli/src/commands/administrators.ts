@@ -1,7 +1,6 @@
 /** Warns before a change leaves a cluster without an administrator, so that a prompt or a dry run shows what the server would refuse. */
 import type { AclListing, Admin } from '@fleetmq/client';
-import { checkAcl } from '@fleetmq/security';
-import { hasAdministrator } from '@fleetmq/security/internal';
+import { checkAcl, hasAdministrator } from '@fleetmq/security';
 import { say } from '../output/notices.ts';
 import { type CommonOptions, ifAvailable } from '../session.ts';
 import type { Terminal } from '../terminal.ts';

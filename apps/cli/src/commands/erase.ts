@@ -1,7 +1,6 @@
 /** `fleetmq erase`. A topic that fails holds up no other, and the command keeps no state that a repeated run would need. */
 import type { Client, EraseProgress, EraseResult, EraseSelector } from '@fleetmq/client';
-import { chunksOf, type DomainError, isDomainError } from '@fleetmq/shared';
-import { receiptsTopic } from '@fleetmq/shared/internal';
+import { chunksOf, type DomainError, isDomainError, receiptsTopic } from '@fleetmq/shared';
 import { confirm, type DestructiveOptions } from '../confirm.ts';
 import { readReceipts, writeReceipts } from '../erasure/receipts.ts';
 import { describeReport, type Mode, reportOf, type TopicOutcome } from '../erasure/report.ts';

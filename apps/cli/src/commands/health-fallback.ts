@@ -1,7 +1,7 @@
 /** Derives conditions from the older calls, for nodes before 0.5.0, which report none, and gateways of 0.5.0, which hide some. */
 import type { ClusterDescription, Condition, TopicUsage } from '@fleetmq/client';
 import type { FailedReplica } from '@fleetmq/gen/controller/admin';
-import { conditionOf, type Finding, hiddenFinding } from '@fleetmq/shared/internal';
+import { conditionOf, type Finding, hiddenFinding } from '@fleetmq/shared';
 import {
   backupFindings,
   clusterFindings,
@@ -9,7 +9,7 @@ import {
   diskFull,
   logFailed,
   tieringFailing,
-} from '@fleetmq/shared/runtime/internal';
+} from '@fleetmq/shared/node';
 import type { BackupReport } from './health-report.ts';
 
 export function derivedConditions(

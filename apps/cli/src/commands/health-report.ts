@@ -2,7 +2,7 @@
 import type { ClusterDescription, Condition, ServerListing } from '@fleetmq/client';
 import { type backupHealthOf, formatDuration } from '@fleetmq/client/formats';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
-import { concernsNodes } from '@fleetmq/shared/internal';
+import { concernsNodes } from '@fleetmq/shared';
 import { pageUrl } from '../manual.ts';
 import { countOf } from '../output/words.ts';
 import { lagOf } from './node-tables.ts';

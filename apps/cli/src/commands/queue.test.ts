@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
 import { codec, NonRetriableError, PostponeError } from '@fleetmq/client';
-import { settingsWithOptions } from '@fleetmq/metadata/internal';
+import { settingsWithOptions } from '@fleetmq/metadata';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { defaultTextOf } from '../arguments/queue-settings.ts';

@@ -9,7 +9,7 @@ import {
   queueStateOf,
 } from '@fleetmq/client/formats';
 import { TopicMetadataSchema } from '@fleetmq/gen/common/metadata';
-import { type SettingWithOption, settingsWithOptions } from '@fleetmq/metadata/queue-options/internal';
+import { type SettingWithOption, settingsWithOptions } from '@fleetmq/metadata/queue-options';
 import { isDomainError } from '@fleetmq/shared';
 import { Option } from 'commander';
 import type { Pair } from '../arguments/parse.ts';

@@ -7,13 +7,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { peekStatedLimit, startupEnvironment, startupNodeFlags, stateMemoryLimit } from '@fleetmq/shared/node';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
-import {
-  peekStatedLimit,
-  startupEnvironment,
-  startupNodeFlags,
-  stateMemoryLimit,
-} from '@fleetmq/shared/runtime/internal';
 import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import { connectionSettings } from '../connection/settings.ts';
 import { exitCode, UsageError } from '../failure.ts';

@@ -5,9 +5,8 @@
 import type { Admin, CallBounds, PartitionRef } from '@fleetmq/client';
 import type { TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { describeClosedTopic } from '@fleetmq/metadata/internal';
-import { chunksOf } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { describeClosedTopic } from '@fleetmq/metadata';
+import { chunksOf, mapConcurrently } from '@fleetmq/shared';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';
 import { type LogExtent, readExtents } from './topic-logs.ts';
 

@@ -2,7 +2,7 @@
 
 import type { Admin, CallBounds, PartitionListing, PartitionRef } from '@fleetmq/client';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { describeClosedTopic } from '@fleetmq/metadata/internal';
+import { describeClosedTopic } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { countOf, formatBytes } from '../output/words.ts';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';

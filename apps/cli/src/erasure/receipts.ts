@@ -4,8 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type Client, codec, type EraseSelector } from '@fleetmq/client';
-import { chunksOf, isDomainError } from '@fleetmq/shared';
-import { receiptsTopic } from '@fleetmq/shared/internal';
+import { chunksOf, isDomainError, receiptsTopic } from '@fleetmq/shared';
 
 const keysPerCall = 1_000;
 const codecs = { key: codec.string, value: codec.json<number>() };

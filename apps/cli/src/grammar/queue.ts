@@ -1,5 +1,5 @@
 /** The options and help of `fleetmq queue`. */
-import { settingsWithOptions } from '@fleetmq/metadata/queue-options/internal';
+import { settingsWithOptions } from '@fleetmq/metadata/queue-options';
 import { parseDuration } from '@fleetmq/shared';
 import { type Command, Option } from 'commander';
 import {

@@ -5,8 +5,7 @@
  * first, an allow rule is left out if a deny rule that limits it is, and what only FleetMQ would imply is denied.
  */
 import { type AclOperation, type AclRule, isInternalTopic, supportedFeatures } from '@fleetmq/metadata';
-import { checkAcl } from '@fleetmq/security';
-import { requireEffective } from '@fleetmq/security/internal';
+import { checkAcl, requireEffective } from '@fleetmq/security';
 import { isDomainError } from '@fleetmq/shared';
 import { escapeText, shellWord } from '../output/escape.ts';
 import type { SourceAcl } from './kafka-source.ts';

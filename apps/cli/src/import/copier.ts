@@ -6,9 +6,8 @@
  * response and a limited number of bytes on their way to FleetMQ.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CopiedRange, FetchedRecords } from '@fleetmq/kafka/internal';
-import { DomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import type { CopiedRange, FetchedRecords } from '@fleetmq/kafka';
+import { DomainError, mapConcurrently } from '@fleetmq/shared';
 import { findEndGaps, type StalledRead } from './end-gaps.ts';
 import { isTransient } from './failures.ts';
 import type { Extent, KafkaSource } from './kafka-source.ts';

@@ -3,7 +3,7 @@
  * and some sources have offsets that no fetch returns. Quotas and slow tiered storage cause empty responses too, and must never
  * be taken for a gap, because its records would be lost.
  */
-import type { CopiedRange } from '@fleetmq/kafka/internal';
+import type { CopiedRange } from '@fleetmq/kafka';
 import { DomainError } from '@fleetmq/shared';
 import type { KafkaSource, SourcePartition, SourceRecords } from './kafka-source.ts';
 

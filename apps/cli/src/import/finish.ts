@@ -6,8 +6,7 @@
  * groups' offsets have moved for the settling time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assert } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { assert, mapConcurrently } from '@fleetmq/shared';
 import { CommandError, exitCode } from '../failure.ts';
 import { listOf } from '../output/words.ts';
 import { activityBetween, liveMembers, type Observation, untilQuiet } from './activity.ts';

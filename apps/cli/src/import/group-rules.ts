@@ -1,6 +1,5 @@
 /** Decides which offsets a group gets in FleetMQ, and says where it will behave differently or may repeat records. */
-import { formatTopicPartition } from '@fleetmq/shared';
-import { coordinatedIdFault } from '@fleetmq/shared/internal';
+import { coordinatedIdFault, formatTopicPartition } from '@fleetmq/shared';
 import { listOf } from '../output/words.ts';
 import type { GroupOffset, SourceGroup } from './kafka-groups.ts';
 import type { Extent } from './kafka-source.ts';

@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import type { Api, Init } from '@fleetmq/kafka';
-import { Decoder, Encoder } from '@fleetmq/kafka/internal';
+import { Decoder, Encoder } from '@fleetmq/kafka';
 import { ApiVersions } from '@fleetmq/kafka/messages';
 import { concatBytes, DomainError } from '@fleetmq/shared';
 import { Connection, type Reader, Writer } from '@platformatic/kafka';

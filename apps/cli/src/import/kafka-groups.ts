@@ -12,7 +12,7 @@ import {
 } from '@fleetmq/kafka/messages';
 import { compareText } from '@fleetmq/metadata';
 import type { TopicPartitionName } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently } from '@fleetmq/shared';
 import { CommandError } from '../failure.ts';
 import { checkKafka } from './failures.ts';
 import type { KafkaSource } from './kafka-source.ts';

@@ -1,6 +1,7 @@
 /** Reads the source cluster's topics: their layout, settings, extents and records. Nothing here changes Kafka. */
+
+import type { FetchedRecords } from '@fleetmq/kafka';
 import { type Api, errorCodes, type Init, noUuid } from '@fleetmq/kafka';
-import type { FetchedRecords } from '@fleetmq/kafka/internal';
 import {
   DescribeAcls,
   DescribeConfigs,

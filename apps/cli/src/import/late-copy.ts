@@ -2,7 +2,7 @@
  * Counts or appends the records that one of Kafka's partitions has received since its import finished. FleetMQ's leader keeps the
  * position, and refuses a range that does not start there, so neither a retry nor a second command can duplicate a record.
  */
-import { type CopiedRange, type FetchedRecords, readRanges, type UnstorableRecord } from '@fleetmq/kafka/internal';
+import { type CopiedRange, type FetchedRecords, readRanges, type UnstorableRecord } from '@fleetmq/kafka';
 import { formatTopicPartition } from '@fleetmq/shared';
 import type { Copy } from './copier.ts';
 import { gapRange } from './end-gaps.ts';

@@ -1,7 +1,6 @@
 /** Compares the topics of finished imports with Kafka, and appends the records that have arrived there since. */
 import type { ImportTopic } from '@fleetmq/gen/client/import';
-import { formatTopicPartition, isDomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { formatTopicPartition, isDomainError, mapConcurrently } from '@fleetmq/shared';
 import { CommandError } from '../failure.ts';
 import { countOf, listOf } from '../output/words.ts';
 import { liveMembers, type Observation, openTransactions, untilQuiet } from './activity.ts';

@@ -15,8 +15,8 @@ import {
   type FetchedRecords,
   readRanges,
   type UnstorableRecord,
-} from '@fleetmq/kafka/internal';
-import { isSameDigest } from '@fleetmq/record/internal';
+} from '@fleetmq/kafka';
+import { isSameDigest } from '@fleetmq/record';
 import { assert, formatTopicPartition } from '@fleetmq/shared';
 import type { Copy } from './copier.ts';
 import { type CopyState, type FullComparison, nextComparison, nextCopyState } from './copy-states.ts';

@@ -1,7 +1,7 @@
 /** Runs `fleetmq import kafka` from the plan to the opened topics, and keeps the user informed. */
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decompressStream, type UnstorableRecord } from '@fleetmq/kafka/internal';
+import { decompressStream, type UnstorableRecord } from '@fleetmq/kafka';
 import { nodeTranscoding } from '@fleetmq/kafka/node';
 import { isDomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';

@@ -1,8 +1,7 @@
 /** Keeps the closed topics of one import in step with Kafka: their number, their partitions and their records. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatImportMark, parseImportMark } from '@fleetmq/metadata/internal';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { formatImportMark, parseImportMark } from '@fleetmq/metadata';
+import { DomainError, isDomainError, mapConcurrently } from '@fleetmq/shared';
 import { concurrentCalls, copyPass } from './copier.ts';
 import { isTransient, refusal } from './failures.ts';
 import type { GroupReader } from './kafka-groups.ts';

@@ -8,11 +8,11 @@ import assert from 'node:assert/strict';
 import {
   isTopicSettingName,
   kafkaSettings,
+  normalizeTopicConfigFor,
   supportedFeatures,
   type TopicSetting,
   topicSettings,
 } from '@fleetmq/metadata';
-import { normalizeTopicConfigFor } from '@fleetmq/metadata/internal';
 import { isDomainError } from '@fleetmq/shared';
 import { alterTopic, type Effect, forever, isOff } from './difference-table.ts';
 import { type Difference, rowOf, unknown } from './differences.ts';

@@ -2,10 +2,8 @@
  * Estimates the disk space that an import needs, and compares it with what FleetMQ's brokers have. Kafka's own sizes are not enough:
  * they count one replica, leave out tiered storage, and are of another format. An estimate only warns, and never refuses an import.
  */
-import { KafkaError } from '@fleetmq/kafka';
-import { type FetchedRecords, readRanges } from '@fleetmq/kafka/internal';
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { type FetchedRecords, KafkaError, readRanges } from '@fleetmq/kafka';
+import { DomainError, formatTopicPartition, mapConcurrently } from '@fleetmq/shared';
 import { formatBytes, listOf } from '../output/words.ts';
 import type { Extent, SourcePartition } from './kafka-source.ts';
 import type { PlannedTopic } from './plan.ts';

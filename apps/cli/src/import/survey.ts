@@ -1,8 +1,7 @@
 /** Describes a planned import before it starts: its sizes, its groups, and what stays behind in Kafka. */
 
 import { ListGroups } from '@fleetmq/kafka/messages';
-import { DomainError, formatTopicPartition, isDomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { DomainError, formatTopicPartition, isDomainError, mapConcurrently } from '@fleetmq/shared';
 import { CommandError } from '../failure.ts';
 import { countOf, listOf } from '../output/words.ts';
 import { brokerDifferences } from './broker-settings.ts';

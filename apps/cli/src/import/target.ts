@@ -7,8 +7,8 @@ import {
   type ImportTopic,
   type ListImportsResponse,
 } from '@fleetmq/gen/client/import';
-import type { CopiedRange } from '@fleetmq/kafka/internal';
-import type { Digest } from '@fleetmq/record/internal';
+import type { CopiedRange } from '@fleetmq/kafka';
+import type { Digest } from '@fleetmq/record';
 import { chunksOf, type TopicPartitionName } from '@fleetmq/shared';
 import type { GroupOffset } from './kafka-groups.ts';
 

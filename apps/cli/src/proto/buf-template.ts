@@ -1,5 +1,5 @@
 /** Decides how `buf generate` is run on an export, and writes its template. It never takes the name of a user's own template. */
-import { shellWord } from '@fleetmq/shared/internal';
+import { shellWord } from '@fleetmq/shared';
 import type { Destination } from './exported-files.ts';
 
 export const usualTemplateName = 'buf.gen.yaml';

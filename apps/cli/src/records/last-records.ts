@@ -1,6 +1,6 @@
 /** Finds where `--from -N` starts. Markers, aborted records and compaction leave offsets without a record, so it has to read the partitions. */
 import type { Client, PartitionListing } from '@fleetmq/client';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently } from '@fleetmq/shared';
 
 interface Start {
   readonly topic: string;

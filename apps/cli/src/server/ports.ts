@@ -2,7 +2,7 @@
 
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
-import { serverPortOffsets as offsets } from '@fleetmq/metadata/internal';
+import { serverPortOffsets as offsets } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { type FleetPorts, freePorts } from '@fleetmq/shared/runtime/fleet';
 import type { ServerConfig } from './config.ts';

@@ -13,7 +13,7 @@ import { pathToFileURL } from 'node:url';
 import { type Broker, brokerService } from '@fleetmq/broker/service';
 import { type Controller, controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
-import { isSecuredData } from '@fleetmq/metadata/internal';
+import { isSecuredData } from '@fleetmq/metadata';
 import { assert, DomainError, isDomainError } from '@fleetmq/shared';
 import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/node';
 import {

@@ -9,8 +9,7 @@
  * makes the error retriable. The caller's own retry, which knows how to keep records in order, then gets a new token.
  */
 
-import { DomainError, TokenBucket } from '@fleetmq/shared';
-import { endUserTokenPrefix } from '@fleetmq/shared/internal';
+import { DomainError, endUserTokenPrefix, TokenBucket } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { asRetriable, cancelled, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';

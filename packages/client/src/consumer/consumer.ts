@@ -8,8 +8,15 @@
  * order.
  */
 
-import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
-import { type Deferred, deferred, isHistoryCursor } from '@fleetmq/shared/internal';
+import {
+  type Deferred,
+  type DomainError,
+  deferred,
+  formatTopicPartition,
+  isHistoryCursor,
+  type Offset,
+  type Timers,
+} from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkBounds, checkCloseBounds } from '../options/call-bounds.ts';
 import { checkNoOptions, is, wholeNumber } from '../options/check-options.ts';

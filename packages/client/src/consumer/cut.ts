@@ -2,7 +2,7 @@
  * Divides a partition's selected records into earlier and later ones. One offset cannot do that for a time, if several rooms were
  * imported one after another with their original times.
  */
-import type { HistoryPosition } from '@fleetmq/shared/internal';
+import type { HistoryPosition } from '@fleetmq/shared';
 
 /** The records before `start` are earlier, those from `end` on are later, and `timeMs` decides for those in between. */
 export interface Cut {

@@ -1,6 +1,6 @@
 /** Erasure markers as the application sees them. */
 import type { OpenBatch } from '@fleetmq/record';
-import { erasureOf } from '@fleetmq/record/internal';
+import { erasureOf } from '@fleetmq/record';
 import type { Serde } from '../values/serde.ts';
 import type { PartitionProgress } from './progress.ts';
 

@@ -7,8 +7,7 @@ import {
   KeyService,
   SubscribeKeysRequestSchema,
 } from '@fleetmq/gen/client/keys';
-import { DomainError, toOffset } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { DomainError, toLatin1, toOffset } from '@fleetmq/shared';
 import { type CallBounds, checkArgument } from '../options/call-bounds.ts';
 import { checkOptions, is, type Rule } from '../options/check-options.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';

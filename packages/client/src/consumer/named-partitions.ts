@@ -2,8 +2,7 @@
  * The partitions of a consumer without a group: either every partition of the named topics, including those added
  * later, or an explicit assignment. If `until` names an end, each partition gets an end offset.
  */
-import { formatTopicPartition, type Offset, type Timer } from '@fleetmq/shared';
-import { decodeHistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
+import { decodeHistoryCursor, formatTopicPartition, isHistoryCursor, type Offset, type Timer } from '@fleetmq/shared';
 import { cancelled, toClientError } from '../rpc/errors.ts';
 import { keepOpening, unavailableMsDefault } from '../rpc/outages.ts';
 import { cutIn } from './cut.ts';

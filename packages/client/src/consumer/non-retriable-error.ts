@@ -1,4 +1,4 @@
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { recognizeAcrossCopies } from '@fleetmq/shared';
 
 /**
  * Throw it from `eachRecord` if another attempt cannot succeed. The record then goes straight to the dead-letter topic,

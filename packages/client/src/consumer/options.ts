@@ -1,8 +1,7 @@
 /** A consumer's options, with their defaults and limits. They are validated once, when the consumer is created. */
 
 import type { Codecs } from '@fleetmq/record';
-import { type Checksum, DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { type HistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
+import { type Checksum, DomainError, formatTopicPartition, type HistoryCursor, isHistoryCursor } from '@fleetmq/shared';
 import { invalid } from '../options/call-bounds.ts';
 import { checkOptions, is, type Rule, type Rules, wholeNumber } from '../options/check-options.ts';
 import { withOutageDefault } from '../options/defaults.ts';

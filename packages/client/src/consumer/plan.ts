@@ -1,7 +1,6 @@
 /** Resolves the topics and positions that the caller named into partitions and offsets. */
 
-import { DomainError, type Offset } from '@fleetmq/shared';
-import { decodeHistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
+import { DomainError, decodeHistoryCursor, isHistoryCursor, type Offset } from '@fleetmq/shared';
 import type { Metadata } from '../rpc/metadata.ts';
 import { findOffsets, type Isolation, type PartitionRef, type Position } from '../rpc/offsets.ts';
 import { isLast } from './keys.ts';

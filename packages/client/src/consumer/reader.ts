@@ -4,8 +4,7 @@
  *
  * Reading ends when every partition has reached its end, after a record count, or with an error that `next` throws.
  */
-import { DomainError, formatTopicPartition, type Offset } from '@fleetmq/shared';
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { type Deferred, DomainError, deferred, formatTopicPartition, type Offset } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { findOffsets, type Isolation, type PartitionRef } from '../rpc/offsets.ts';

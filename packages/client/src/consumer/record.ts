@@ -5,6 +5,7 @@
 
 import {
   attribute,
+  isErasureMarker,
   type OpenBatch,
   RecordCursor,
   type RecordHeader,
@@ -13,9 +14,8 @@ import {
   recordBytesField,
   recordField,
 } from '@fleetmq/record';
-import { isErasureMarker } from '@fleetmq/record/internal';
 import type { DomainError, Offset } from '@fleetmq/shared';
-import { recognizeAcrossCopies, subjectHeader } from '@fleetmq/shared/internal';
+import { recognizeAcrossCopies, subjectHeader } from '@fleetmq/shared';
 import { original } from '../producer/forwarding.ts';
 import { decodeField } from '../values/decode-field.ts';
 import type { Serde } from '../values/serde.ts';

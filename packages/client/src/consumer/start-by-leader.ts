@@ -3,8 +3,7 @@
  * leader, so that an offline or frozen partition does not delay the others. Each partition is started once, and only the
  * joint lookup reports errors.
  */
-import { pause } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { deferred, pause } from '@fleetmq/shared';
 import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';

@@ -3,8 +3,13 @@
  * is not skipped stops its partition at its first offset.
  */
 
-import { DomainError, type ErrorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import {
+  DomainError,
+  type ErrorName,
+  formatTopicPartition,
+  isDomainError,
+  recognizeAcrossCopies,
+} from '@fleetmq/shared';
 import { escapeText } from '../values/escape.ts';
 import { describeThrown } from '../values/thrown.ts';
 import type { PartitionProgress } from './progress.ts';

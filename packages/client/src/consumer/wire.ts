@@ -6,7 +6,7 @@
 import { create, toBinary } from '@bufbuild/protobuf';
 import { SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { CompressionType } from '@fleetmq/gen/common/types';
-import { FetchPartitionResponseField, FetchResponseTag, TopicPartitionTag } from '@fleetmq/gen/internal';
+import { FetchPartitionResponseField, FetchResponseTag, TopicPartitionTag } from '@fleetmq/gen/fields';
 import { WireReader, wireBytes, wireVarint } from '@fleetmq/shared';
 import { toDuration } from '../rpc/errors.ts';
 import { type Isolation, isolationLevelOf, toStartPosition } from '../rpc/offsets.ts';

@@ -1,5 +1,5 @@
 /** Describes a backup's status for people. */
-import { backupHealthOf } from '@fleetmq/shared/internal';
+import { backupHealthOf } from '@fleetmq/shared';
 import type { BackupStatus } from '../admin/backup-types.ts';
 import { formatDuration } from './quantities.ts';
 

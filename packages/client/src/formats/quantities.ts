@@ -1,6 +1,6 @@
 /** Formats sizes, counts and durations for people. */
 
-export { countOf } from '@fleetmq/shared/internal';
+export { countOf } from '@fleetmq/shared';
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 

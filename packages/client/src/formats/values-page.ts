@@ -3,8 +3,8 @@
  * up its highest keys, so it is always exact for the range of keys that it still covers.
  */
 
-import { erases } from '@fleetmq/record/internal';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { erases } from '@fleetmq/record';
+import { toLatin1 } from '@fleetmq/shared';
 import type { ConsumedErasure } from '../consumer/erasure.ts';
 import type { ConsumedRecord } from '../consumer/record.ts';
 

@@ -8,8 +8,8 @@ import {
   KeyService,
 } from '@fleetmq/gen/client/keys';
 import { type OpenBatch, openBatch, viewRecords } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
 import {
+  DomainError,
   decodeHistoryCursor,
   encodeHistoryCursor,
   type HistoryCursor,
@@ -17,7 +17,7 @@ import {
   isHistoryCursor,
   mapConcurrently,
   toLatin1,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { type Cut, cutIn, isBefore } from '../consumer/cut.ts';
 import { findCuts, type Selection, selectionOf, selectsNothing } from '../consumer/keys.ts';
 import type { ConsumerDeps } from '../consumer/options.ts';

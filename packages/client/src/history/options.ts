@@ -1,6 +1,6 @@
 /** The options and the result of `client.history()`. */
 
-import { type HistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
+import { type HistoryCursor, isHistoryCursor } from '@fleetmq/shared';
 import { nonEmptyString } from '../consumer/arguments.ts';
 import { type OnlyKeys, onlyKeysRule } from '../consumer/keys.ts';
 import { type ReaderOptions, readingRules } from '../consumer/options.ts';

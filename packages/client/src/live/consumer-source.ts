@@ -1,5 +1,5 @@
 /** The full client's source for views: `history` and a consumer. */
-import { decodeHistoryCursor, encodeHistoryCursor, type HistoryCursor } from '@fleetmq/shared/internal';
+import { decodeHistoryCursor, encodeHistoryCursor, type HistoryCursor } from '@fleetmq/shared';
 import type { Consumer } from '../consumer/consumer.ts';
 import { onlyKeysRule, type Selection, selectionOf } from '../consumer/keys.ts';
 import type { ConsumerOptions } from '../consumer/options.ts';

@@ -1,6 +1,6 @@
 /** Decides when a tab writes its presence, and what. All times are monotonic. Pure. */
 
-import { type Heartbeat, presenceHeartbeatMs, ttlMaxMs, visibleTtlMs } from '@fleetmq/shared/internal';
+import { type Heartbeat, presenceHeartbeatMs, ttlMaxMs, visibleTtlMs } from '@fleetmq/shared';
 import type { OwnState } from './presence-types.ts';
 
 /** Changes that come faster than this share a write. */

@@ -1,6 +1,5 @@
 /** Checks the arguments of `presence` and `set`, for both clients. Mistakes are INVALID_REQUEST. */
-import { DomainError } from '@fleetmq/shared';
-import { stateLengthMax } from '@fleetmq/shared/internal';
+import { DomainError, stateLengthMax } from '@fleetmq/shared';
 import { checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkOptionsTersely, is } from '../options/check-options.ts';
 import type { OwnState, PresenceTarget } from './presence-types.ts';

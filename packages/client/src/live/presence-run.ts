@@ -1,10 +1,20 @@
 /** Keeps the full client's presence up to date: one loop follows the room's heartbeats, and another writes this tab's. Neither's failure ends the other. */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { erases } from '@fleetmq/record/internal';
-import { DomainError, pause, randomId, type Timer, whenAborted } from '@fleetmq/shared';
-import type { HistoryCursor } from '@fleetmq/shared/internal';
-import { type Heartbeat, presenceHeartbeatMs, Roster, subjectHeader, ttlMaxMs } from '@fleetmq/shared/internal';
+import { erases } from '@fleetmq/record';
+import type { HistoryCursor } from '@fleetmq/shared';
+import {
+  DomainError,
+  type Heartbeat,
+  pause,
+  presenceHeartbeatMs,
+  Roster,
+  randomId,
+  subjectHeader,
+  type Timer,
+  ttlMaxMs,
+  whenAborted,
+} from '@fleetmq/shared';
 import { ConsumedRecord } from '../consumer/record.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Roster } from '@fleetmq/shared/internal';
+import { Roster } from '@fleetmq/shared';
 import { Heartbeats } from './heartbeats.ts';
 
 const own = (state, atMs, forMs) => ({ json: JSON.stringify(state), atMs, options: { forMs } });

@@ -1,5 +1,5 @@
 /** Follows a view's keys from a cursor. When the keys change, it continues from where it was, so the keys that stay miss nothing. */
-import type { HistoryCursor } from '@fleetmq/shared/internal';
+import type { HistoryCursor } from '@fleetmq/shared';
 import type { SourceFeed, SourceListener, SourcePage, SourceRecord, ViewSource, ViewTarget } from './view-source.ts';
 import type { ViewKeys } from './view-types.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeHistoryCursor, encodeHistoryCursor } from '@fleetmq/shared/internal';
+import { decodeHistoryCursor, encodeHistoryCursor } from '@fleetmq/shared';
 import * as fc from 'fast-check';
 import { ViewList } from './view-list.ts';
 

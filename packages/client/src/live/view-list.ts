@@ -2,13 +2,8 @@
  * The state of a view: it takes pages of history, new records, erasures and lost keys in any order, and says which page it needs next. Pure.
  * No page can bring back a record that has been erased, or whose key has been lost, while the page was in flight.
  */
-import { erases } from '@fleetmq/record/internal';
-import {
-  decodeOffsetCursor,
-  encodeOffsetCursor,
-  type HistoryCursor,
-  type HistoryPosition,
-} from '@fleetmq/shared/internal';
+import { erases } from '@fleetmq/record';
+import { decodeOffsetCursor, encodeOffsetCursor, type HistoryCursor, type HistoryPosition } from '@fleetmq/shared';
 import type { ConsumedErasure } from '../consumer/erasure.ts';
 import type { ViewKeys, ViewSnapshot } from './view-types.ts';
 import { type Entry, inHistoryOrder, recordOf, Window } from './window.ts';

@@ -2,8 +2,9 @@
  * Keeps a view up to date. A session reads the newest page, follows the topic from there, and reads further pages whenever the list is
  * short. After a failure or a long outage, a new session loads as many records again, while the old ones stay visible.
  */
+
+import type { HistoryCursor } from '@fleetmq/shared';
 import { pause } from '@fleetmq/shared';
-import type { HistoryCursor } from '@fleetmq/shared/internal';
 import { checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkOptionsTersely, is } from '../options/check-options.ts';
 import { toDomainError } from '../rpc/errors.ts';

@@ -1,5 +1,5 @@
 /** Where a view gets its records. */
-import type { HistoryCursor } from '@fleetmq/shared/internal';
+import type { HistoryCursor } from '@fleetmq/shared';
 import type { Erasure, PageRequest } from './view-list.ts';
 import type { ViewOptions } from './view-types.ts';
 

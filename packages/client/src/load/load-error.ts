@@ -1,6 +1,5 @@
 /** The error of a stopped load, with the progress that is needed to resume it. */
-import { DomainError } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { DomainError, recognizeAcrossCopies } from '@fleetmq/shared';
 import type { LoadRemedy, ReadFault } from './fault.ts';
 import type { LoadProgress } from './options.ts';
 

@@ -1,6 +1,5 @@
 /** Reads the kinds of input that `client.load()` accepts as pieces of bytes. */
-import { DomainError } from '@fleetmq/shared';
-import { isWellFormed } from '@fleetmq/shared/internal';
+import { DomainError, isWellFormed } from '@fleetmq/shared';
 import { show } from '../options/check-options.ts';
 
 /** The part of `ReadableStream` that every browser has. Safari cannot iterate one. */

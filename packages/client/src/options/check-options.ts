@@ -3,8 +3,7 @@
  * name, and one that is `undefined` or `null` counts as absent.
  * A key that the call does not know is refused too, because ignoring it would hide a mistake.
  */
-import { DomainError, type ErrorName } from '@fleetmq/shared';
-import { isWellFormed } from '@fleetmq/shared/internal';
+import { DomainError, type ErrorName, isWellFormed } from '@fleetmq/shared';
 import { similarName } from './similar-names.ts';
 
 export interface Rule {

@@ -1,7 +1,7 @@
 /** The JSON form of the generated messages (https://protobuf.dev/programming-guides/json), without the protobuf runtime. */
 import type { Duration, Timestamp } from '@bufbuild/protobuf/wkt';
 import type { PulledMessage } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { fromLatin1, toLatin1 } from '@fleetmq/shared/internal';
+import { fromLatin1, toLatin1 } from '@fleetmq/shared';
 
 /** A message in which every field may be absent. An enum is typed as a number, but JSON has its name. */
 export type Json<Value> = Value extends bigint | Uint8Array | Duration | Timestamp

@@ -1,7 +1,6 @@
 /** A page's side of a job queue: it adds and cancels jobs, and waits for their results or streams. */
 import type { JobStatus } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { assert, pause } from '@fleetmq/shared';
-import { jobIfPendingHeader, longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { assert, jobIfPendingHeader, longJobDelayMaxMs, pause } from '@fleetmq/shared';
 import { boundsRules, type CallBounds, checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkOptionsTersely, is, timerMsMax } from '../options/check-options.ts';
 import type { JobError } from '../queues/job-error.ts';

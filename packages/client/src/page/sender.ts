@@ -3,8 +3,7 @@
  * with one key that arrive meanwhile share the next. Retries have the request's idempotency key, so they duplicate nothing.
  */
 import type { Message, Receipt } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { DomainError, randomId } from '@fleetmq/shared';
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { type Deferred, DomainError, deferred, randomId } from '@fleetmq/shared';
 import { isOutcomeUnknown, toDomainError, withOutcome } from '../rpc/errors.ts';
 import { jobNameOf, PendingCalls } from '../rpc/pending-calls.ts';
 import { ambientPorts } from '../rpc/ports.ts';

@@ -1,7 +1,6 @@
 /** The page's source for views: a feed of Watch, which also delivers the first page if it can, and History for the other pages. */
 import type { Feed, HistoryResponse, PulledMessage } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { DomainError, pause, whenAborted } from '@fleetmq/shared';
-import { type HistoryCursor, subjectHeader } from '@fleetmq/shared/internal';
+import { DomainError, type HistoryCursor, pause, subjectHeader, whenAborted } from '@fleetmq/shared';
 import type { PageRequest } from '../live/view-list.ts';
 import {
   keysBytesMax,

@@ -3,8 +3,7 @@
  * call, and when to poll instead. A feed continues from the cursor of the last update that its reader has taken.
  */
 import type { Feed, FeedUpdate, WatchResponse } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { DomainError, type ErrorName, type Timer, whenAborted } from '@fleetmq/shared';
-import { feedsPerStreamMax } from '@fleetmq/shared/internal';
+import { DomainError, type ErrorName, feedsPerStreamMax, type Timer, whenAborted } from '@fleetmq/shared';
 import { limitsOf } from '../rpc/browser-limits.ts';
 import { asRetriable, cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';

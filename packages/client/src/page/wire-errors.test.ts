@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
-import { errorName } from '@fleetmq/shared';
-import { pageErrorNames } from '@fleetmq/shared/internal';
+import { errorName, pageErrorNames } from '@fleetmq/shared';
 import { errorOf } from './wire-errors.ts';
 
 function withDetail(fields) {

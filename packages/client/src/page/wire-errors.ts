@@ -2,8 +2,7 @@
  * Reads Connect's JSON errors (https://connectrpc.com/docs/protocol#error-end-stream). A gateway adds a binary ErrorResponse as
  * a detail, unless it could not decode the request. The protocol does not allow a client to depend on a detail's `debug`.
  */
-import { DomainError, type ErrorName } from '@fleetmq/shared';
-import { pageErrorNames } from '@fleetmq/shared/internal';
+import { DomainError, type ErrorName, pageErrorNames } from '@fleetmq/shared';
 
 export interface WireError {
   readonly code?: string;

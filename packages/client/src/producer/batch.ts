@@ -6,11 +6,10 @@
  * identity without being rebuilt (protobuf takes the last value of a scalar). A refused batch can be split: its halves
  * replace it and settle separately. If its partition is gone, its records are moved to other batches instead.
  */
-import { RecordBatchTag } from '@fleetmq/gen/internal';
+import { RecordBatchTag } from '@fleetmq/gen/fields';
 import type { BatchBuilder, BuiltBatch, ClosedRecords, RecordHeader } from '@fleetmq/record';
 import { looseRecords } from '@fleetmq/record';
-import { assert, type DomainError, type Lease, WireWriter } from '@fleetmq/shared';
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { assert, type Deferred, type DomainError, deferred, type Lease, WireWriter } from '@fleetmq/shared';
 import type { WindowEntry } from './window.ts';
 
 /** Where a batch is stored in its partition. */

@@ -7,8 +7,7 @@
  * producer always keeps leaders apart.
  */
 
-import { DomainError, type Timer } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { BusyMap, DomainError, type Timer } from '@fleetmq/shared';
 import type { Channel } from '../rpc/channel.ts';
 import { lateMs, type Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';

@@ -63,15 +63,6 @@ export class PartitionQueue {
     return this.#open === undefined && this.#closed.size === 0 && this.window.size === 0;
   }
 
-  /**
-   * The number of closed batches that have not been sent.
-   *
-   * @deprecated Use `hasUnsent` or `canTakeOpen`.
-   */
-  get closedCount(): number {
-    return this.#closed.size;
-  }
-
   get hasUnsent(): boolean {
     return this.#open !== undefined || this.#closed.size > 0;
   }

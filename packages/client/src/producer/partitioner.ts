@@ -3,8 +3,7 @@
  * client. Records without a key stick to one partition until its batch is closed (KIP-480), which makes fewer, fuller
  * batches. That choice avoids partitions that have no leader or are stalled; the keyed choice never does.
  */
-import { DomainError, partitionOfKey, type Random } from '@fleetmq/shared';
-import { jobPartitionKeyOf } from '@fleetmq/shared/internal';
+import { DomainError, jobPartitionKeyOf, partitionOfKey, type Random } from '@fleetmq/shared';
 import { show } from '../options/check-options.ts';
 import type { PartitionView, TopicView } from '../rpc/metadata.ts';
 import type { Accepted } from './record.ts';

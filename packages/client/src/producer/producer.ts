@@ -7,8 +7,7 @@
  * to `onDelivery`, or else are thrown by the next `flush` or `close`, so none goes unnoticed. The budget limits
  * everything that is accepted but not settled.
  */
-import { DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { DomainError, isTopicName, recognizeAcrossCopies, whenAborted } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCloseBounds } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';

@@ -3,8 +3,7 @@
  * path and messages are built only for failures. Mistakes are INVALID_REQUEST.
  */
 import { defaultInflationLimits, type RecordHeader } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
-import { isWellFormed } from '@fleetmq/shared/internal';
+import { DomainError, isWellFormed } from '@fleetmq/shared';
 import { show } from '../options/check-options.ts';
 import { encodeText, isBytes } from '../values/serde.ts';
 

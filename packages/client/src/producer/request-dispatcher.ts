@@ -5,8 +5,7 @@
  */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { BusyMap, DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { Channel, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, checkBody, errorOfResult, isDenied, toClientError } from '../rpc/errors.ts';
 import type { Acks } from './acks.ts';

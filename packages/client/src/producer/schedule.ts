@@ -8,7 +8,7 @@
  */
 
 import type { Timer } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { BusyMap } from '@fleetmq/shared';
 import type { ClientPorts } from '../rpc/ports.ts';
 
 export class SendSchedule<Queue, Server> {

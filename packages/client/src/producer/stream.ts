@@ -13,8 +13,7 @@
  */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { DomainError, type Timer } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { BusyMap, DomainError, type Timer } from '@fleetmq/shared';
 import type { BidiCall, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
 import type { ClientPorts } from '../rpc/ports.ts';

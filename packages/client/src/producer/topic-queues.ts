@@ -9,8 +9,16 @@
  */
 
 import { defaultBatchLimits } from '@fleetmq/record';
-import { BufferPool, DomainError, formatTopicPartition, isDomainError, type Random } from '@fleetmq/shared';
-import { type Deferred, deferred, LeasedSlabs } from '@fleetmq/shared/internal';
+import {
+  BufferPool,
+  type Deferred,
+  DomainError,
+  deferred,
+  formatTopicPartition,
+  isDomainError,
+  LeasedSlabs,
+  type Random,
+} from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata, type TopicView } from '../rpc/metadata.ts';

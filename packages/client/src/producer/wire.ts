@@ -13,7 +13,7 @@ import {
   ProducePartitionResponseField,
   ProduceRequestField,
   ProduceResponseField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import {
   encodeMs,
   encodeTopicPartition,

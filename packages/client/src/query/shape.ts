@@ -1,7 +1,6 @@
 /** The results of validating a query: its shape, or the error for an invalid expression. */
 import type { ExpressionError, QueryStarted } from '@fleetmq/gen/streaming/stream';
-import { DomainError } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { DomainError, recognizeAcrossCopies } from '@fleetmq/shared';
 import type { QueryColumn } from './row.ts';
 
 /**

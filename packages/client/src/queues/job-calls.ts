@@ -7,8 +7,7 @@ import {
   type Job as JobMessage,
   JobState,
 } from '@fleetmq/gen/client/queue';
-import { DomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { DomainError, mapConcurrently } from '@fleetmq/shared';
 import { lookUp, lookupsInFlightMax, type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { finishedStates, positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';

@@ -1,5 +1,5 @@
 /** Why a job that has ended has no result. */
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { recognizeAcrossCopies } from '@fleetmq/shared';
 
 /** `queue.result` rejects with this if the job has no result. The message of a dead job is its last error. */
 export class JobError extends Error {

@@ -1,7 +1,6 @@
 /** The options of new jobs, and their validation. */
 
-import { DomainError, isTopicName, jobIdBytesMax } from '@fleetmq/shared';
-import { longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { DomainError, isTopicName, jobIdBytesMax, longJobDelayMaxMs } from '@fleetmq/shared';
 import { type CheckSettings, checkOptions, is, type Rule, type Rules, show } from '../options/check-options.ts';
 import type { Receipt } from '../producer/receipts.ts';
 import type { HeaderInput } from '../producer/record.ts';

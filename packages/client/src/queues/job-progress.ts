@@ -3,7 +3,7 @@
  * of the updates that arrive meanwhile is sent.
  */
 
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared';
 export class JobProgress {
   #text = '';
   #unsent: Deferred<void> | undefined;

@@ -1,8 +1,7 @@
 /** What the application that has added a job can learn about it. */
 
 import { type Job as JobMessage, JobState as WireState } from '@fleetmq/gen/client/queue';
-import { jobIdHeader } from '@fleetmq/shared';
-import { subjectHeader } from '@fleetmq/shared/internal';
+import { jobIdHeader, subjectHeader } from '@fleetmq/shared';
 import type { JobDescription, JobPosition, JobState } from '../admin/queue-types.ts';
 import { finishedStates, jobOf } from '../admin/queue-wire.ts';
 import type { Serdes } from '../consumer/record.ts';

@@ -3,7 +3,7 @@
  * stored in order, and only the last of those that arrive meanwhile is sent.
  */
 
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared';
 
 export class JobValue {
   #bytes: Uint8Array | undefined;

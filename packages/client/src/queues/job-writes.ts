@@ -4,8 +4,7 @@
  * Invariant: a write resolves only if it and all earlier writes of its run are acknowledged.
  */
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
-import { chunkIndexHeader, ownerHeadersOf, streamKeyOf } from '@fleetmq/shared/internal';
+import { chunkIndexHeader, DomainError, ownerHeadersOf, streamKeyOf } from '@fleetmq/shared';
 import { timerMsMax } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import type { Producer } from '../producer/producer.ts';

@@ -1,8 +1,7 @@
 /** Jobs as a handler sees them, and the errors that a handler throws to control a job's outcome. */
 
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError, type Occurrence, type Offset } from '@fleetmq/shared';
-import { longJobDelayMaxMs, recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { DomainError, longJobDelayMaxMs, type Occurrence, type Offset, recognizeAcrossCopies } from '@fleetmq/shared';
 import { checkArgument, invalid } from '../options/call-bounds.ts';
 import { checkOptions, is, type Rules } from '../options/check-options.ts';
 

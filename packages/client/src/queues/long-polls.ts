@@ -5,9 +5,9 @@
  * A request that fails in a session is repeated as an ordinary call, which finds the coordinator, retries and reports errors.
  */
 import { QueueService, type Wait } from '@fleetmq/gen/client/queue';
+import type { EndedWait, WaitCall, WaitResult } from '@fleetmq/shared';
 import { randomId } from '@fleetmq/shared';
-import type { EndedWait, WaitCall, WaitResult } from '@fleetmq/shared/internal';
-import { WaitSession } from '@fleetmq/shared/wait-session/internal';
+import { WaitSession } from '@fleetmq/shared/wait-session';
 import type { ProducerDeps } from '../producer/deps.ts';
 import type { Channel } from '../rpc/channel.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';

@@ -12,8 +12,7 @@ import {
 } from '@fleetmq/gen/client/queue';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError, randomId, toOffset } from '@fleetmq/shared';
-import { suspectExpirations, toWellFormed } from '@fleetmq/shared/internal';
+import { DomainError, randomId, suspectExpirations, toOffset, toWellFormed } from '@fleetmq/shared';
 import type { Channel } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, durationMs, toClientError, toDuration } from '../rpc/errors.ts';

@@ -5,8 +5,7 @@
 
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type AwaitJobsResponse, type Job as JobMessage, QueueService } from '@fleetmq/gen/client/queue';
-import { DomainError, isDomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { type Deferred, DomainError, deferred, isDomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { toWirePosition } from '../admin/queue-wire.ts';
 import type { CallBounds } from '../options/call-bounds.ts';

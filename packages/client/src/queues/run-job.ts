@@ -3,27 +3,25 @@
 import {
   boundText,
   DomainError,
-  jobDelayHeader,
-  jobDelayMaxMs,
-  jobIdHeader,
-  jobResultBytesMax,
-  jobStackBytesMax,
-  occurrenceOf,
-  type Timers,
-} from '@fleetmq/shared';
-import {
   deferred,
   jobAttemptsHeader,
   jobBackoffHeader,
+  jobDelayHeader,
+  jobDelayMaxMs,
+  jobIdHeader,
   jobIfPendingHeader,
   jobMaxWaitHeader,
   jobPriorityHeader,
   jobProgressBytesMax,
+  jobResultBytesMax,
+  jobStackBytesMax,
+  occurrenceOf,
   scopedIdHeader,
   subjectHeader,
+  type Timers,
   toWellFormed,
   updatedValueBytesMax,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import type { Emitter } from '../consumer/emitter.ts';
 import { NonRetriableError } from '../consumer/non-retriable-error.ts';
 import type { ClientPorts } from '../rpc/ports.ts';

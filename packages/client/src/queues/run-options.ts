@@ -1,15 +1,16 @@
 /** The options that change how one job runs: their validation, their headers, and what they need of the cluster. */
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError, jobDelayMaxMs } from '@fleetmq/shared';
 import {
+  DomainError,
   jobAttemptsHeader,
   jobAttemptsMax,
   jobBackoffHeader,
+  jobDelayMaxMs,
   jobIfPendingHeader,
   jobMaxWaitHeader,
   jobPriorityHeader,
   jobPriorityLevelsMax,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { is, type Rules } from '../options/check-options.ts';
 import type { JobCheck } from '../producer/record.ts';
 import { encodeText } from '../values/serde.ts';

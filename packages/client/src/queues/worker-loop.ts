@@ -12,8 +12,15 @@
  * A job's last report is sent only after its new values and its chunks are stored, and no job starts while a report that holds the queue is on its way.
  */
 
-import { type Clock, DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
-import { BusySet } from '@fleetmq/shared/internal';
+import {
+  BusySet,
+  type Clock,
+  DomainError,
+  jobsPerCallMax,
+  type Offset,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
 import type { Later } from '../producer/budget.ts';
 import type { LazyAbortController } from '../rpc/signals.ts';
 import { JobProgress } from './job-progress.ts';

@@ -1,8 +1,7 @@
 /**
  * A worker's public API. It starts a `WorkerLoop`, and limits how long closing takes.
  */
-import { DomainError, whenAborted } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { DomainError, deferred, whenAborted } from '@fleetmq/shared';
 import { Emitter } from '../consumer/emitter.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';

@@ -2,8 +2,7 @@
  * Derives the state of a client's connection from the outcomes of its calls, and turns a proxy's responses into outages as
  * `foreign-responses.ts` decides. It sends nothing itself.
  */
-import { connectionFaultOf } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { connectionFaultOf, ForeignError } from '@fleetmq/shared';
 import { toClientError } from './errors.ts';
 import { ForeignResponses } from './foreign-responses.ts';
 import type { Interceptor } from './interceptor.ts';

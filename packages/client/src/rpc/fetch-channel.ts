@@ -7,8 +7,7 @@ import { Code, ConnectError } from '@connectrpc/connect';
 import { createDeadlineSignal, createLinkedAbortController, createMethodUrl } from '@connectrpc/connect/protocol';
 import { codeFromHttpStatus, errorFromJson } from '@connectrpc/connect/protocol-connect';
 import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
-import { concatBytes, DomainError } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { concatBytes, DomainError, ForeignError } from '@fleetmq/shared';
 import {
   type Channel,
   encodeRequest,

@@ -8,8 +8,7 @@
  * The outcome is always unknown, because a proxy can replace the response to a call that it has forwarded. For example, nginx
  * turns a 502 into a 404 if its error page is missing.
  */
-import { DomainError } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { DomainError, ForeignError } from '@fleetmq/shared';
 
 export class ForeignResponses {
   /** The given addresses that have not returned a foreign response. */

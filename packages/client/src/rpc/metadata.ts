@@ -10,8 +10,7 @@
 import type { MessageShape } from '@bufbuild/protobuf';
 import { type GetBrokerListResponseSchema, MetadataService } from '@fleetmq/gen/client/metadata';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
-import { DomainError } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { DomainError, deferred } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import type { Channel, ChannelPool, UnaryCall } from './channel.ts';
 import { checkBody, errorOfResult } from './errors.ts';

@@ -4,8 +4,7 @@
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { FeedService } from '@fleetmq/gen/client/feeds';
-import { fromErrorResponse, type Timer, whenAborted } from '@fleetmq/shared';
-import { feedsPerStreamMax } from '@fleetmq/shared/internal';
+import { feedsPerStreamMax, fromErrorResponse, type Timer, whenAborted } from '@fleetmq/shared';
 import { encodeRequest } from './channel.ts';
 import { toClientError } from './errors.ts';
 import { Feed, type FeedRequest } from './feed.ts';

@@ -9,7 +9,7 @@ import { createLinkedAbortController } from '@connectrpc/connect/protocol';
 import { FeedService } from '@fleetmq/gen/client/feeds';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import type { DomainError } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { ForeignError } from '@fleetmq/shared';
 import { type Channel, encodeRequest, type ServerStreamCall } from './channel.ts';
 import { toClientError } from './errors.ts';
 import type { ClientPorts } from './ports.ts';

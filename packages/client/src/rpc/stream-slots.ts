@@ -6,8 +6,7 @@
  * A slow read looks like an idle feed, so short turns alone might never deliver a record, and long ones alone would block other
  * calls. The browser's oldest turns are therefore long. When one ends, the next oldest takes its place.
  */
-import { DomainError, whenAborted } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { DomainError, deferred, whenAborted } from '@fleetmq/shared';
 import type { ServerStreamCall } from './channel.ts';
 import { cancelled } from './errors.ts';
 import type { ClientPorts } from './ports.ts';

@@ -7,9 +7,8 @@
  * counts as absent until all but one are deleted.
  */
 
-import { erases } from '@fleetmq/record/internal';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { erases } from '@fleetmq/record';
+import { DomainError, isDomainError, toLatin1 } from '@fleetmq/shared';
 import type { ConsumedErasure } from '../consumer/erasure.ts';
 import type { ConsumedRecord } from '../consumer/record.ts';
 import { escapeText } from '../values/escape.ts';

@@ -5,8 +5,7 @@
  * Once loaded, a table outlasts any outage. It stops only when it is closed, or for an error that a retry cannot cure.
  */
 
-import { DomainError, isGone, whenAborted } from '@fleetmq/shared';
-import { Waiters } from '@fleetmq/shared/internal';
+import { DomainError, isGone, Waiters, whenAborted } from '@fleetmq/shared';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';

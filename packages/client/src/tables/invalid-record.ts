@@ -1,6 +1,5 @@
 /** The error for a record that a table cannot apply. */
-import { DomainError, excerpt, formatTopicPartition } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { DomainError, excerpt, formatTopicPartition, recognizeAcrossCopies } from '@fleetmq/shared';
 import { escapeBytes } from '../values/escape.ts';
 
 /**

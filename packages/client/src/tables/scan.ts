@@ -7,8 +7,7 @@
  * With `onlyKeys`, the gateway's index takes half of that time.
  */
 
-import { DomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
-import { Waiters } from '@fleetmq/shared/internal';
+import { DomainError, isGone, type Offset, topicReplaced, Waiters } from '@fleetmq/shared';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { PartitionProgress } from '../consumer/progress.ts';
 import { type OpenedBatch, RecordReader } from '../consumer/reader.ts';

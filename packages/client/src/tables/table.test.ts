@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { toLatin1 } from '@fleetmq/shared';
 import * as fc from 'fast-check';
 import { codec } from '../values/serde.ts';
 import { Entries } from './entries.ts';

@@ -1,7 +1,6 @@
 /** The public table. Reads come from memory, `follower.ts` keeps that up to date, and `writer.ts` makes the writes. */
 
-import { DomainError, whenAborted } from '@fleetmq/shared';
-import { type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
+import { DomainError, type KeySelection, selectsKey, toLatin1, whenAborted } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCloseBounds } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';

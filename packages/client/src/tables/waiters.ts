@@ -1,5 +1,5 @@
 /** Adapts the shared waiter list to the client's errors. */
-import type { Waiters } from '@fleetmq/shared/internal';
+import type { Waiters } from '@fleetmq/shared';
 import { cancelled } from '../rpc/errors.ts';
 
 /** Rejects with the signal's reason if it aborts first. */

@@ -6,8 +6,15 @@
  *
  * An append with an unknown outcome is never planned again, because that could apply an update twice.
  */
-import { backoffMs, DomainError, isDomainError, isGone, OffsetConflictError } from '@fleetmq/shared';
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import {
+  backoffMs,
+  type Deferred,
+  DomainError,
+  deferred,
+  isDomainError,
+  isGone,
+  OffsetConflictError,
+} from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { Appender } from '../producer/appender.ts';
 import type { ProducerDeps } from '../producer/deps.ts';

@@ -1,6 +1,6 @@
 /** The options of a transactional producer and of its transactions, and their validation. */
 
-import { coordinatedIdFault } from '@fleetmq/shared/internal';
+import { coordinatedIdFault } from '@fleetmq/shared';
 import type { GroupConsumer } from '../consumer/groups/group-consumer.ts';
 import { checkOptions, checkValue, is } from '../options/check-options.ts';
 import { type ProducerOptions, producerRules } from '../producer/options.ts';

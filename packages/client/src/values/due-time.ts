@@ -1,7 +1,6 @@
 /** The header with a job's exact due time. It must be followed by the delay, which applies wherever it is ignored or removed. */
 import type { RecordHeader } from '@fleetmq/record';
-import { jobDelayHeader } from '@fleetmq/shared';
-import { jobDueTimePrefix, jobIntendedTimePrefix } from '@fleetmq/shared/internal';
+import { jobDelayHeader, jobDueTimePrefix, jobIntendedTimePrefix } from '@fleetmq/shared';
 import { codec, encodeText } from './serde.ts';
 
 export function dueTimeHeaderOf(at: Date): RecordHeader {

@@ -3,7 +3,7 @@
  * window title or forge a table row, and bidirectional overrides can reorder a line, so they are shown as visible
  * escapes.
  */
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { toLatin1 } from '@fleetmq/shared';
 
 /** Zero-width joiners are not listed, because emoji and several scripts need them. */
 const unsafe = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\u200b\u2060\ufeff]/gu;

@@ -14,8 +14,7 @@
 
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';
-import { DomainError } from '@fleetmq/shared';
-import { fromLatin1, isWellFormed, toLatin1 } from '@fleetmq/shared/internal';
+import { DomainError, fromLatin1, isWellFormed, toLatin1 } from '@fleetmq/shared';
 import { escapeJson, toText } from './escape.ts';
 
 /** What the records of a consumer, a query and an event feed have in common. */

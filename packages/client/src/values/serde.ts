@@ -5,8 +5,7 @@
 
 import { type DescMessage, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
-import { isWellFormed } from '@fleetmq/shared/internal';
+import { DomainError, isWellFormed } from '@fleetmq/shared';
 import { show } from '../options/check-options.ts';
 import { findJsonFault } from './json-check.ts';
 

@@ -7,8 +7,13 @@
  * not stored is the members' deadlines and the starts of their streams (`sessions.ts`).
  */
 
-import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import {
+  DomainError,
+  formatTopicPartition,
+  isTopicName,
+  LimitExceeded,
+  type TopicPartitionName,
+} from '@fleetmq/shared';
 import { unstartedPartitions } from './baselines.ts';
 import { type ClassicDescription, describeClassic } from './classic/describe.ts';
 import { ClassicGroups, type KafkaGroupsOptions } from './classic/groups.ts';

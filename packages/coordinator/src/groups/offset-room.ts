@@ -3,8 +3,7 @@
  * coordinator's groups. Updating an existing offset is never rejected unless its metadata grows.
  */
 
-import { formatTopicPartition } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { formatTopicPartition, LimitExceeded } from '@fleetmq/shared';
 import type { GroupLimits } from './limits.ts';
 import type { CommittedOffset, Group } from './values.ts';
 

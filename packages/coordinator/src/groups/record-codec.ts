@@ -7,7 +7,7 @@ import {
   GroupOffsetField,
   GroupTopicField,
   MemberTopicField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import {
   DomainError,
   formatTopicPartition,

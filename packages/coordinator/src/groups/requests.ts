@@ -2,8 +2,7 @@
  * The group coordinator's requests and responses. Times are monotonic milliseconds unless their name says otherwise.
  */
 
-import { DomainError, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
-import { coordinatedIdFault, LimitExceeded } from '@fleetmq/shared/internal';
+import { coordinatedIdFault, DomainError, isTopicName, LimitExceeded, type TopicPartitionName } from '@fleetmq/shared';
 import type { RackView } from './assign.ts';
 import type { GroupLimits } from './limits.ts';
 import {

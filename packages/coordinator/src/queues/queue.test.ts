@@ -216,7 +216,7 @@ test('`workers` has the running jobs of each worker', () => {
   const here = new Harness();
   for (let count = 0; count < 3; count++) here.add();
   here.lease(2, 'w');
-  assert.equal(here.queue.workers.get('w').size, 2);
+  assert.equal(here.queue.index.workers.get('w').size, 2);
 });
 
 describe('limits', () => {

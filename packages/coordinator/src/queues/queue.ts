@@ -9,8 +9,7 @@
  * need to load anything.
  */
 
-import { occurrenceOf } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, occurrenceOf } from '@fleetmq/shared';
 import { CancelledIds } from './ids/cancelled-ids.ts';
 import { type SpillStep, spillIds } from './ids/id-spill.ts';
 import { removeJob, wasRemovedBefore } from './ids/removed-ids.ts';
@@ -24,7 +23,6 @@ import { Capacity } from './memory/capacity.ts';
 import { Losses } from './memory/losses.ts';
 import { QueueMemory } from './memory/queue-memory.ts';
 import { Loads } from './paging/loads.ts';
-import { type Needs, needsOf } from './paging/needs.ts';
 import { Operations } from './paging/operations.ts';
 import { Paging } from './paging/paging.ts';
 import type { QueueSteps, SafeParts } from './paging/queue-steps.ts';
@@ -61,7 +59,7 @@ export const queueLeaderLeaseMs = 1_000;
 const appendSkewMs = 60_000;
 
 /** The members of a queue that work whether or not jobs are evicted. A broker uses only these. */
-export type SafeQueue = Omit<Queue, keyof QueueSteps | 'spilledIds' | 'needs'> & SafeParts;
+export type SafeQueue = Omit<Queue, keyof QueueSteps | 'spilledIds'> & SafeParts;
 
 export class Queue implements QueueSteps {
   readonly table: JobTable;
@@ -141,16 +139,6 @@ export class Queue implements QueueSteps {
     const replaced: Job[] = [];
     table.visit((job) => void (job.isReplaced && replaced.push(job)));
     for (const job of replaced) this.#discardIfReplaced(job);
-  }
-
-  /** @deprecated Use `index.workers`. */
-  get workers(): Map<string, Set<Job>> {
-    return this.index.workers;
-  }
-
-  /** @deprecated Use `operations` and `loads`. */
-  get needs(): Needs {
-    return needsOf(this, this.#moment);
   }
 
   /** Describes the limit that stops the queue from reading or leasing more jobs, if it has reached one. */
@@ -343,11 +331,6 @@ export class Queue implements QueueSteps {
       if (job.lease?.requestId === requestId && !job.isCancelled) jobs.push(job);
     for (const job of jobs) this.#attempts.extend(job, moment);
     return jobs;
-  }
-
-  /** @deprecated Use `schedule.next()`. Both can return stand-ins if jobs are evicted, but only that one's type says so. */
-  nextJobs(): Job[] {
-    return this.schedule.next() as Job[];
   }
 
   /** Returns how many jobs could start now. */

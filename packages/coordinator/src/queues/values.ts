@@ -1,5 +1,5 @@
 /** The values that the queue coordinator keeps and stores, and its limits. */
-import { suspectExpirations } from '@fleetmq/shared/internal';
+import { suspectExpirations } from '@fleetmq/shared';
 import type { HeapItem } from './scheduling/heap.ts';
 
 export interface JobPosition {

@@ -6,6 +6,7 @@ import { replayedBytesMax } from '../queues/memory/memory.ts';
 import { Queue } from '../queues/queue.ts';
 import { decodeQueueRecord, encodeQueueRecord } from '../queues/storage/record-codec.ts';
 import { defaultQueueLimits } from '../queues/values.ts';
+import { needsOf } from './needs.ts';
 
 export const bytes = (text) => new TextEncoder().encode(text);
 export const offsetsOf = (jobs) => jobs.map(({ offset }) => offset);
@@ -80,7 +81,8 @@ export class Harness {
 
   /** Returns the queue once nothing is missing that `needed` names. */
   loaded(needed) {
-    for (let [slot] = needed(this.queue.needs); slot !== undefined; [slot] = needed(this.queue.needs)) this.load(slot);
+    const needs = needsOf(this.queue);
+    for (let [slot] = needed(needs); slot !== undefined; [slot] = needed(needs)) this.load(slot);
     return this.queue;
   }
 

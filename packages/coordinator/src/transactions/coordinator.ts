@@ -15,8 +15,7 @@
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing.
  */
 
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, formatTopicPartition, LimitExceeded } from '@fleetmq/shared';
 import { assertCoordinatedId, assertId, type Decision } from '../groups/requests.ts';
 import { epochToEnd, meansLaterEpoch, withoutEpochlessWrites, withoutInitialEpoch } from './initial-epoch.ts';
 import type { TransactionLimits } from './limits.ts';

@@ -1,5 +1,5 @@
 /** Converts transactional producers to and from their stored form, which proto/storage/transactions.proto specifies. */
-import { EnlistedTopicField, TransactionalProducerField, TransactionKeyField } from '@fleetmq/gen/internal';
+import { EnlistedTopicField, TransactionalProducerField, TransactionKeyField } from '@fleetmq/gen/fields';
 import {
   DomainError,
   formatTopicPartition,

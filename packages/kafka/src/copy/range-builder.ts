@@ -2,9 +2,17 @@
  * Collects Kafka's records into the ranges that an import appends. It splits large batches and joins small ones, so a range
  * always fits into one request, and a log of tiny batches does not grow by being copied.
  */
-import { RecordTag } from '@fleetmq/gen/internal';
-import { codecId, defaultBatchLimits, inflationCap, requireCodec, storedInflationLimits } from '@fleetmq/record';
-import { type Digest, DigestBuilder, type ImportedBatch } from '@fleetmq/record/internal';
+import { RecordTag } from '@fleetmq/gen/fields';
+import {
+  codecId,
+  type Digest,
+  DigestBuilder,
+  defaultBatchLimits,
+  type ImportedBatch,
+  inflationCap,
+  requireCodec,
+  storedInflationLimits,
+} from '@fleetmq/record';
 import { varintSize, writeVarint } from '@fleetmq/shared';
 import { ensureCapacity, type TranscodingPorts } from '../batch-layout.ts';
 import { EncodedTime, type RecordReader } from '../record-reader.ts';

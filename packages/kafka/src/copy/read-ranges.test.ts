@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { batchOfFrame, decodeRecords, joinFrame, openBatch, sealFrame } from '@fleetmq/record';
+import {
+  batchOfFrame,
+  checkImportedBatch,
+  DigestBuilder,
+  decodeRecords,
+  digestStoredBatch,
+  joinFrame,
+  openBatch,
+  sealFrame,
+} from '@fleetmq/record';
 import { lz4, snappy } from '@fleetmq/record/codecs/node';
-import { checkImportedBatch, DigestBuilder, digestStoredBatch } from '@fleetmq/record/internal';
 import { nodeChecksum as checksum } from '@fleetmq/shared/runtime/checksum';
 import { nodeTranscoding } from '../node.ts';
 import { kafkaBatch } from '../testing/batches.ts';

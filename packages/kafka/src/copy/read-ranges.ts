@@ -4,8 +4,7 @@
  * Invariant: the ranges are contiguous, and have every record that a committed read of Kafka delivers, at its own offset. A
  * record that FleetMQ cannot store is reported, and never left out silently.
  */
-import { corruptBatch, storedInflationLimits } from '@fleetmq/record';
-import { headersMaxOf } from '@fleetmq/record/internal';
+import { corruptBatch, headersMaxOf, storedInflationLimits } from '@fleetmq/record';
 import { concatBytes, isDomainError } from '@fleetmq/shared';
 import { compression, type TranscodingPorts } from '../batch-layout.ts';
 import { decompress, storedCodecOf } from '../decompress.ts';

@@ -3,8 +3,7 @@
  * with appends and reads, and locks the log only to swap in a finished file (swap.ts).
  */
 import { type BatchHeader, emptiedFrame, FrameCursor, readBatchHeader } from '@fleetmq/record';
-import { DomainError, type Timers, toOffset } from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { DomainError, nextSlice, StepMeter, type Timers, toOffset } from '@fleetmq/shared';
 import type { CompactionRequest } from '../partition-log.ts';
 import { readSegment } from '../reader.ts';
 import type { Segment } from '../segment.ts';

@@ -8,7 +8,9 @@ import {
   attribute,
   type BatchHeader,
   type Codecs,
+  eachRecordOf,
   type FrameCursor,
+  isErasureMarker,
   isGap,
   type OpenBatch,
   openBatchInBackground,
@@ -17,9 +19,7 @@ import {
   thinnedFrame,
   viewRecords,
 } from '@fleetmq/record';
-import { eachRecordOf, isErasureMarker } from '@fleetmq/record/internal';
-import { type Checksum, isDomainError, type Timers } from '@fleetmq/shared';
-import { inSlices, type Steps } from '@fleetmq/shared/internal';
+import { type Checksum, inSlices, isDomainError, type Steps, type Timers } from '@fleetmq/shared';
 import type { ProducerMemory } from '../producers/producer-snapshot.ts';
 import { noProducer } from '../producers/producers.ts';
 import type { AbortedRanges } from '../producers/transactions.ts';

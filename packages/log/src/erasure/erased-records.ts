@@ -1,7 +1,6 @@
 /** The erasure markers of one pass, and the records that they cover. */
-import type { RecordView } from '@fleetmq/record';
-import type { Erasure } from '@fleetmq/record/internal';
-import { firstWhere, toLatin1 } from '@fleetmq/shared/internal';
+import type { Erasure, RecordView } from '@fleetmq/record';
+import { firstWhere, toLatin1 } from '@fleetmq/shared';
 
 interface Range {
   readonly fromOffset: number;

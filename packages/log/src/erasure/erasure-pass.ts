@@ -3,7 +3,7 @@
  * share one rewrite. It then reads only the offsets that they cover. It applies only committed markers.
  */
 import type { FrameCursor } from '@fleetmq/record';
-import { type Erasure, erasureOf } from '@fleetmq/record/internal';
+import { type Erasure, erasureOf } from '@fleetmq/record';
 import { type CompactionAccess, cutMeanwhile } from '../compaction/rewriter.ts';
 import type { Segment } from '../segment.ts';
 import { ErasedRecords } from './erased-records.ts';

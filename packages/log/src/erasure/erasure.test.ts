@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codecId, defaultBatchLimits, readBatchHeader, validateProduced } from '@fleetmq/record';
+import {
+  codecId,
+  defaultBatchLimits,
+  erasureBatch,
+  erasureOf,
+  readBatchHeader,
+  validateProduced,
+} from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { erasureBatch, erasureOf } from '@fleetmq/record/internal';
 import { concatBytes, tableChecksum } from '@fleetmq/shared';
 import { at, folder, openTestLog, readAll } from '../testing/batches.ts';
 import { keyedBatch, recordsIn } from '../testing/keyed.ts';

@@ -2,10 +2,8 @@
  * Erasure markers in little memory. A leader writes only two shapes: one record, whose key it has checked, and all of a key's
  * records below an offset. So the first takes one number, and the second one entry for each key.
  */
-import type { RecordView } from '@fleetmq/record';
-import type { Erasure } from '@fleetmq/record/internal';
-import { assert } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import type { Erasure, RecordView } from '@fleetmq/record';
+import { assert, toLatin1 } from '@fleetmq/shared';
 import { OffsetSet } from './offset-set.ts';
 
 /** The memory for one log's markers. It holds a million of the first shape, or about 150,000 keys. */

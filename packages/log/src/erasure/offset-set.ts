@@ -1,5 +1,5 @@
 /** A set of offsets in an array. They arrive nearly in order, so it is sorted only when it is next searched. */
-import { firstWhere } from '@fleetmq/shared/internal';
+import { firstWhere } from '@fleetmq/shared';
 
 export class OffsetSet {
   #offsets: number[] = [];

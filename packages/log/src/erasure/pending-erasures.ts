@@ -5,8 +5,7 @@
  * It never forgets a marker. After a pass, the log starts another instance, so one that was taken before a read stays valid for
  * the bytes of that read.
  */
-import { FrameCursor, UnreadableFrameError } from '@fleetmq/record';
-import { erasureAt } from '@fleetmq/record/internal';
+import { erasureAt, FrameCursor, UnreadableFrameError } from '@fleetmq/record';
 import { DomainError, toOffset } from '@fleetmq/shared';
 import type { ReadAnswer, ReadRequest } from '../reader.ts';
 import { MarkerSet } from './marker-set.ts';

@@ -3,9 +3,8 @@
  * necessary. It never removes a marker. Unlike compaction, it does not wait for open transactions or idempotency keys, because a
  * thinned frame keeps its identity.
  */
-import { type BatchHeader, type FrameCursor, noCodecs, type RecordView } from '@fleetmq/record';
-import { eachRecordOf } from '@fleetmq/record/internal';
-import { inSlices } from '@fleetmq/shared/internal';
+import { type BatchHeader, eachRecordOf, type FrameCursor, noCodecs, type RecordView } from '@fleetmq/record';
+import { inSlices } from '@fleetmq/shared';
 import { type CompactionAccess, SegmentRewriter } from '../compaction/rewriter.ts';
 import { type Left, openFrame } from '../compaction/thinning.ts';
 import type { Segment } from '../segment.ts';

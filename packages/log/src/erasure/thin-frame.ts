@@ -3,6 +3,7 @@ import {
   type BatchHeader,
   type Codecs,
   codecId,
+  eachRecordOf,
   emptiedFrame,
   type FrameCursor,
   gapFrame,
@@ -10,9 +11,7 @@ import {
   type RecordView,
   thinnedFrame,
 } from '@fleetmq/record';
-import { eachRecordOf } from '@fleetmq/record/internal';
-import { type Checksum, isDomainError, type Timers } from '@fleetmq/shared';
-import { inSlices } from '@fleetmq/shared/internal';
+import { type Checksum, inSlices, isDomainError, type Timers } from '@fleetmq/shared';
 import { noProducer } from '../producers/producers.ts';
 
 export interface FrameMeans {

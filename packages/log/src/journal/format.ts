@@ -8,8 +8,7 @@
  * an earlier generation left in the file cannot pass for a block.
  */
 
-import { type Checksum, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
-import { inlineTextField } from '@fleetmq/shared/internal';
+import { type Checksum, inlineTextField, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
 import { corruptLog, newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
 
 export const journalFolder = 'journal';

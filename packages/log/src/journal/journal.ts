@@ -16,13 +16,13 @@ import {
   type DiskFile,
   DomainError,
   isDomainError,
+  LimitExceeded,
   type Logger,
   type Random,
   Semaphore,
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
 import { corruptLog, isOutOfRoom } from '../files.ts';
 import { Serial } from '../gate.ts';
 import { type Backlog, Backlogs, writeDurably } from './backlog.ts';

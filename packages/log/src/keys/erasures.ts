@@ -1,5 +1,5 @@
 /** Decides which records the erasure markers in some runs cover. It loads a key's markers when the key first comes up. */
-import { firstWhere, toLatin1 } from '@fleetmq/shared/internal';
+import { firstWhere, toLatin1 } from '@fleetmq/shared';
 import { KeyRanges } from './key-ranges.ts';
 import type { Offsets, Run } from './run.ts';
 import { visitEntries } from './search.ts';

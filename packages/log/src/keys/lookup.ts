@@ -7,8 +7,7 @@
  * of the two, without an estimate that skewed keys could defeat.
  */
 import { UnreadableFrameError } from '@fleetmq/record';
-import { assert, DomainError, isDomainError } from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { assert, DomainError, isDomainError, nextSlice, StepMeter } from '@fleetmq/shared';
 import { type ErasedRanges, Erasures } from './erasures.ts';
 import type { KeyIndex } from './key-index.ts';
 import { compareKeys, KeyRanges, keyAfter, storedKey } from './key-ranges.ts';

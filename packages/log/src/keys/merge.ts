@@ -2,8 +2,7 @@
  * Chooses and merges adjacent runs. A merge at least triples the run that an entry is in, so both the number of runs and
  * the number of times that an entry is rewritten grow logarithmically.
  */
-import { assert, type Timers } from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { assert, nextSlice, StepMeter, type Timers } from '@fleetmq/shared';
 import { Heap } from './heap.ts';
 import { compareKeys } from './key-ranges.ts';
 import { Entry, type PageRef, TreeWriter } from './pages.ts';

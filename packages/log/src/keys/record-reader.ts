@@ -3,8 +3,8 @@
  * verified there, so an index entry whose record has been removed finds nothing.
  */
 import type { OpenBatch } from '@fleetmq/record';
-import { singleRecordsOf } from '@fleetmq/record/internal';
-import { StepMeter, toLatin1 } from '@fleetmq/shared/internal';
+import { singleRecordsOf } from '@fleetmq/record';
+import { StepMeter, toLatin1 } from '@fleetmq/shared';
 import { type KeyRanges, storedKey } from './key-ranges.ts';
 import { readLocated } from './locator.ts';
 import type { KeyIndexPorts } from './resources.ts';

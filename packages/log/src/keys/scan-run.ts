@@ -1,8 +1,13 @@
 /** Indexes the start of a range of offsets, as far as one run in memory goes. Aborted and keyless records get no entry. */
-import { type FrameCursor, type OpenBatch, RecordCursor, recordBytesField, recordField } from '@fleetmq/record';
-import { erasureOf } from '@fleetmq/record/internal';
-import { isDomainError, WireWriter } from '@fleetmq/shared';
-import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import {
+  erasureOf,
+  type FrameCursor,
+  type OpenBatch,
+  RecordCursor,
+  recordBytesField,
+  recordField,
+} from '@fleetmq/record';
+import { inSlices, isDomainError, StepMeter, type Steps, WireWriter } from '@fleetmq/shared';
 import { storedKey } from './key-ranges.ts';
 import { locatorWriter } from './locator.ts';
 import { Entry, type PageRef, TreeWriter } from './pages.ts';

@@ -3,7 +3,7 @@
  * entries of any selection in the order of their offsets, and reads only the pages that overlap those offsets.
  */
 import type { WireReader } from '@fleetmq/shared';
-import { firstWhere } from '@fleetmq/shared/internal';
+import { firstWhere } from '@fleetmq/shared';
 import { Heap } from './heap.ts';
 import { compareKeys, type KeyRange, type KeyRanges } from './key-ranges.ts';
 import { Entry, type PageRef } from './pages.ts';

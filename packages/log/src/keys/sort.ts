@@ -1,5 +1,5 @@
 /** A stable merge sort in steps. `Array.prototype.sort` cannot be interrupted, and takes tens of milliseconds for one scan. */
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { StepMeter, type Steps } from '@fleetmq/shared';
 
 const comparisonsPerStep = 4_096;
 

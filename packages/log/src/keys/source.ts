@@ -1,7 +1,6 @@
 /** The log as its key index reads it: committed batches only, decompressed, and including those in tiered storage. */
 import { attribute, FrameCursor, type OpenBatch, openBatchInBackground, UnreadableFrameError } from '@fleetmq/record';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { inSlices, type Steps } from '@fleetmq/shared/internal';
+import { DomainError, inSlices, isDomainError, type Steps } from '@fleetmq/shared';
 import type { PartitionLog } from '../partition-log.ts';
 import { AbortedRanges, type EndedTransaction } from '../producers/transactions.ts';
 import type { ReadAnswer } from '../reader.ts';

@@ -2,10 +2,8 @@
  * The committed erasure markers after the last stable offset. An open transaction keeps them out of the index for as long
  * as it lasts, but they apply at once. They are found by scanning the frames' headers, once for all lookups.
  */
-import { FrameCursor, UnreadableFrameError } from '@fleetmq/record';
-import { erasureAt } from '@fleetmq/record/internal';
-import { type Checksum, DomainError } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { erasureAt, FrameCursor, UnreadableFrameError } from '@fleetmq/record';
+import { type Checksum, DomainError, toLatin1 } from '@fleetmq/shared';
 import { storedKey } from './key-ranges.ts';
 import type { Offsets } from './run.ts';
 import type { IndexSource } from './source.ts';

@@ -5,7 +5,7 @@
  * An age that spans a leader change or a clock jump can be wrong by days. That is also when batches are retried, so
  * nothing expires until the leader's clock has run without interruption for `graceMs` (P23).
  */
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 import type { RecencyMap } from './recency-map.ts';
 
 /** Limits how long one append can take after a burst has aged. The following appends evict the rest. */

@@ -12,7 +12,7 @@
 
 import { attribute } from '@fleetmq/record';
 import type { WireReader, WireWriter } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 
 export interface OpenTransaction {
   readonly producerId: bigint;

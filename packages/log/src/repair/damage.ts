@@ -4,7 +4,7 @@
  * A record's value can hold bytes that look like a frame, so the search starts after the corrupt frame's own trailer or
  * declared length, and tries every position only if both are lost.
  */
-import { RecordBatchTag } from '@fleetmq/gen/internal';
+import { RecordBatchTag } from '@fleetmq/gen/fields';
 import {
   FrameCursor,
   frameBytesMax,

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toOffset } from '@fleetmq/shared';
-import type { PartitionLog } from '../index.ts';
-import type { OffsetRange } from '../internal.ts';
+import type { OffsetRange, PartitionLog } from '../index.ts';
 import { at, batch, contentOf, folder, openTestLog, readAll } from '../testing/batches.ts';
 import { append, config } from '../testing/crash.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';

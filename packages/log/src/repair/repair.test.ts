@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { FrameCursor, frameSize, splitFrames } from '@fleetmq/record';
 import { concatBytes, tableChecksum, toOffset } from '@fleetmq/shared';
 import type { PartitionLog } from '../index.ts';
-import { DamagedRangeError } from '../internal.ts';
+import { DamagedRangeError } from '../index.ts';
 import { at, batch, contentOf, folder, openTestLog, readAll } from '../testing/batches.ts';
 import { append, config } from '../testing/crash.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';

@@ -1,7 +1,7 @@
 /** Runs a key index on a test log, and pages through lookups. */
 import type { ValidatedBatch } from '@fleetmq/record';
+import { erasureBatch } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { erasureBatch } from '@fleetmq/record/internal';
 import { type Disk, silentLogger, toOffset } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { KeyIndex } from '../keys/key-index.ts';

@@ -1,7 +1,7 @@
 /** Reads logs that have corrupt ranges. */
 import { toOffset } from '@fleetmq/shared';
 import type { PartitionLog } from '../index.ts';
-import { DamagedRangeError, type OffsetRange } from '../internal.ts';
+import { DamagedRangeError, type OffsetRange } from '../index.ts';
 import { recordsOf } from './batches.ts';
 
 /** Reads the whole log as a consumer that skips corruption does. */

@@ -1,5 +1,5 @@
 /** Converts configuration changes to and from the data of log entries, which proto/storage/raft.proto specifies. */
-import { ConfChangeSingleTag, ConfChangeTag, JointConfChangeTag } from '@fleetmq/gen/internal';
+import { ConfChangeSingleTag, ConfChangeTag, JointConfChangeTag } from '@fleetmq/gen/fields';
 import { DomainError, WireReader, WireWriter } from '@fleetmq/shared';
 import { type EntryType, emptyBytes } from '../values/entry.ts';
 import { type ConfChange, type ConfChangeSingle, type ConfChangeType, operationsOf } from './conf-change.ts';

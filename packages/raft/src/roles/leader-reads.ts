@@ -6,7 +6,7 @@
  * heartbeat makes up for a lost one.
  */
 import type { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 import type { NodeState } from '../node-state.ts';
 import type { NodeId } from '../values/ids.ts';
 import type { ReadState } from '../values/state.ts';

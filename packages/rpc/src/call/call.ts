@@ -8,8 +8,8 @@
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
+import type { Claim } from '@fleetmq/shared';
 import { DomainError, type Timer } from '@fleetmq/shared';
-import type { Claim } from '@fleetmq/shared/internal';
 import { type RawMessage, sizeOf } from '../lane/frames.ts';
 import type { PeerConnection } from '../server/connection.ts';
 import { drainingOf } from '../server/connection-age.ts';

@@ -1,5 +1,6 @@
 /** What all calls of one listener share, whichever transport carries them: limits, hooks and ports. */
 import type { DescMethod } from '@bufbuild/protobuf';
+import type { Claim, MessageBudget } from '@fleetmq/shared';
 import {
   type BufferPool,
   type Clock,
@@ -9,7 +10,6 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
-import type { Claim, MessageBudget } from '@fleetmq/shared/internal';
 import type { Gate, GateCall } from './routes.ts';
 
 export interface LaneLimits {

@@ -15,20 +15,21 @@ import {
   ProduceRequestField,
   RecordBatchField,
   RecordField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import {
   concatBytes,
   DomainError,
   errorName,
   errorNumber,
   isDomainError,
+  type ProduceSummary,
+  produceResponses,
   readBool,
   readBytes,
   readMessage,
   visitFields,
   WireReader,
 } from '@fleetmq/shared';
-import { type ProduceSummary, produceResponses } from '@fleetmq/shared/internal';
 
 /** A response, or its result for one partition. */
 interface Result {

@@ -9,8 +9,7 @@
  */
 import type { DescMethod, DescService } from '@bufbuild/protobuf';
 import type { ContextValues, ServiceImpl } from '@connectrpc/connect';
-import type { DomainError } from '@fleetmq/shared';
-import type { Claim } from '@fleetmq/shared/internal';
+import type { Claim, DomainError } from '@fleetmq/shared';
 import type { RawMessage } from '../lane/frames.ts';
 import type { PeerConnection } from '../server/connection.ts';
 import { type TypedHandler, withVersionCheck } from './version-check.ts';

@@ -4,7 +4,7 @@
  *
  * Such a handler gets only a part of Connect's context: `method`, `signal`, `values`, `timeoutMs` and `requestHeader.get`.
  */
-import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bufbuild/protobuf';
+import { create, type DescMessage, type DescMethod, fromBinary, type Message, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
 import { connectionKey } from '../server/connection.ts';
 import { type RawContext, type RawRoute, type ServiceRoutes, streamsRequests, streamsResponses } from './routes.ts';
@@ -40,12 +40,15 @@ async function* mapEach<Value>(values: unknown, map: (value: Value) => unknown):
   for await (const value of values as AsyncIterable<Value>) yield map(value);
 }
 
-/** Throws INVALID_REQUEST for bytes that are not a request of this method. */
-export function decodeRequest(method: DescMethod, request: Uint8Array): Message {
+/** Throws INVALID_REQUEST if the bytes are not a valid request for this method. */
+export function decodeRequest<Input extends DescMessage>(
+  { name, input }: { readonly name: string; readonly input: Input },
+  bytes: Uint8Array,
+): MessageShape<Input> {
   try {
-    return fromBinary(method.input, request);
-  } catch (cause) {
-    throw new DomainError('INVALID_REQUEST', `the ${method.name} request is not valid protobuf`, { cause });
+    return fromBinary(input, bytes);
+  } catch (error) {
+    throw new DomainError('INVALID_REQUEST', `the ${name} request is not valid protobuf`, { cause: error });
   }
 }
 

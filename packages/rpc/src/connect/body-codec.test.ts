@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { createMethodSerializationLookup } from '@connectrpc/connect/protocol';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { atOnce } from '@fleetmq/shared/internal';
+import { atOnce } from '@fleetmq/shared';
 import { defaultLaneLimits } from '../call/environment.ts';
 import { joinPieces } from '../lane/frames.ts';
 import { BodyCodec } from './body-codec.ts';

@@ -20,8 +20,15 @@ import {
   limitSerialization,
   type MethodSerializationLookup,
 } from '@connectrpc/connect/protocol';
-import { DomainError, WireReader } from '@fleetmq/shared';
-import { encodeJson, longJsonLength, SharedResponse, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import {
+  DomainError,
+  encodeJson,
+  longJsonLength,
+  SharedResponse,
+  StepMeter,
+  type Steps,
+  WireReader,
+} from '@fleetmq/shared';
 import { joinPieces, messageLength, type RawMessage } from '../lane/frames.ts';
 import { checkJson } from './json-check.ts';
 import { eachJsonPiece, type JsonPiece } from './json-pieces.ts';

@@ -11,8 +11,7 @@ import {
   type Interceptor,
 } from '@connectrpc/connect';
 import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/protocol';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { type Claim, ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
+import { type Claim, DomainError, isDomainError, ordinaryBufferBytesMax } from '@fleetmq/shared';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';

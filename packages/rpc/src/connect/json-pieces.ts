@@ -5,7 +5,7 @@
  * It validates nothing, but the text is valid JSON if all pieces are. The last piece has all of the request's keys and the last
  * item of each array, so any conflict between fields shows there.
  */
-import type { Steps } from '@fleetmq/shared/internal';
+import type { Steps } from '@fleetmq/shared';
 
 export interface JsonPiece {
   readonly parts: readonly Uint8Array[];

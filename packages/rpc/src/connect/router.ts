@@ -17,8 +17,8 @@ import {
 } from '@connectrpc/connect';
 import type { UniversalHandler } from '@connectrpc/connect/protocol';
 import { compressionGzip, universalRequestFromNodeRequest } from '@connectrpc/connect-node';
+import type { Claim } from '@fleetmq/shared';
 import { assert, DomainError, type Logger } from '@fleetmq/shared';
-import type { Claim } from '@fleetmq/shared/internal';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
 import { methodPath, type RawContext, type ServiceRoutes, streamsRequests } from '../call/routes.ts';

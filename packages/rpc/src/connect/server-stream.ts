@@ -12,7 +12,7 @@ import { createMethodSerializationLookup, encodeEnvelope } from '@connectrpc/con
 import { createEndStreamSerialization, endStreamFlag } from '@connectrpc/connect/protocol-connect';
 import { setTrailerStatus, trailerFlag, trailerSerialize } from '@connectrpc/connect/protocol-grpc-web';
 import type { DomainError } from '@fleetmq/shared';
-import { SharedResponse } from '@fleetmq/shared/internal';
+import { SharedResponse } from '@fleetmq/shared';
 import type { CallEnvironment, LaneLimits } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
 import { methodPath, type ServiceRoutes } from '../call/routes.ts';

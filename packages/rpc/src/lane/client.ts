@@ -23,8 +23,7 @@ import {
 } from '@bufbuild/protobuf';
 import type { StreamResponse, Transport, UnaryResponse } from '@connectrpc/connect';
 import { CallService } from '@fleetmq/gen/client/calls';
-import { type BufferPool, DomainError, isDomainError } from '@fleetmq/shared';
-import { BusySet } from '@fleetmq/shared/internal';
+import { type BufferPool, BusySet, DomainError, isDomainError } from '@fleetmq/shared';
 import { methodPath } from '../call/routes.ts';
 import { CallStreamClient } from '../multiplexer/client.ts';
 import { isLongPoll, mayBeStreamed, streamedCallBytesMax } from '../multiplexer/messages.ts';

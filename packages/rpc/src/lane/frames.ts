@@ -9,8 +9,7 @@
  */
 
 import type { Writable } from 'node:stream';
-import { type BufferPool, DomainError } from '@fleetmq/shared';
-import { ordinaryBufferBytesMax, SharedResponse } from '@fleetmq/shared/internal';
+import { type BufferPool, DomainError, ordinaryBufferBytesMax, SharedResponse } from '@fleetmq/shared';
 import { isTestedNode } from '../tested-node.ts';
 
 /** One outgoing message, as a single buffer or consecutive pieces. The bytes must not change until the call ends. */

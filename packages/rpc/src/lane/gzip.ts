@@ -8,8 +8,7 @@
 
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
-import { DomainError, Ring } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded, Ring } from '@fleetmq/shared';
 import { errnoOf } from '@fleetmq/shared/node';
 
 const gunzip = promisify(zlib.gunzip);

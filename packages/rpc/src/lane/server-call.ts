@@ -8,7 +8,7 @@
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import type { DomainError, Timer } from '@fleetmq/shared';
-import { afterRunning } from '@fleetmq/shared/internal';
+import { afterRunning } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { previousAttemptsHeader } from '../call/retry-policy.ts';

@@ -9,12 +9,13 @@ import type { IncomingHttpHeaders } from 'node:http2';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { AnySchema, anyPack, anyUnpack } from '@bufbuild/protobuf/wkt';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
-import { RpcStatusField } from '@fleetmq/gen/internal';
+import { RpcStatusField } from '@fleetmq/gen/fields';
 import {
   boundText,
   DomainError,
   errorCatalogue,
   errorNameOfStatus,
+  ForeignError,
   fromErrorResponse,
   type StatusName,
   statusOf,
@@ -22,7 +23,6 @@ import {
   WireWriter,
   wireBytes,
 } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
 import { toErrorResponse } from '../call/errors.ts';
 import { pushbackMs } from '../call/retry-policy.ts';
 

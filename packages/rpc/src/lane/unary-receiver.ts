@@ -1,6 +1,6 @@
 /** Receives the response of a unary call: exactly one message, then status OK. Anything else is a protocol error. */
 import type { BufferPool, DomainError } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { ForeignError } from '@fleetmq/shared';
 import type { Receiver } from './client-call.ts';
 import { FrameReader } from './frames.ts';
 import { letGoOfChunk } from './received-memory.ts';

@@ -8,8 +8,7 @@
  */
 
 import type { DescMethod } from '@bufbuild/protobuf';
-import { type BufferPool, DomainError, fromErrorResponse, transientBytes, whenAborted } from '@fleetmq/shared';
-import { BusySet } from '@fleetmq/shared/internal';
+import { type BufferPool, BusySet, DomainError, fromErrorResponse, transientBytes, whenAborted } from '@fleetmq/shared';
 import type { NodeIdentity } from '@fleetmq/shared/runtime/identity';
 import { Call } from '../call/call.ts';
 import { toErrorResponse } from '../call/errors.ts';

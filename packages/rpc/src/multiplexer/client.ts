@@ -5,8 +5,7 @@
  * A stream takes calls for two seconds and is then replaced. That ends an idle one, and lets calls follow a new
  * certificate or a load balancer as unary calls do. It stays open for as long as it has long polls, so that it can cancel them.
  */
-import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { DomainError, ForeignError, isDomainError, whenAborted } from '@fleetmq/shared';
 import type { RawBidiCall } from '../lane/client-call.ts';
 import { cancellation, timeout } from '../lane/client-errors.ts';
 import { messageLength, type RawMessage } from '../lane/frames.ts';

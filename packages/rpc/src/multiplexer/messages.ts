@@ -3,10 +3,11 @@
 import { type DescMethod, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
-import { StreamCallsRequestField, StreamCallsResponseField } from '@fleetmq/gen/internal';
+import { StreamCallsRequestField, StreamCallsResponseField } from '@fleetmq/gen/fields';
 import {
   DomainError,
   fromErrorResponse,
+  mapEntryField,
   readBool,
   readBytes,
   readMessage,
@@ -17,7 +18,6 @@ import {
   WireReader,
   WireWriter,
 } from '@fleetmq/shared';
-import { mapEntryField } from '@fleetmq/shared/internal';
 import { readRequestField, traitsOf } from '../call/method-table.ts';
 import { joinedMax, messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
 

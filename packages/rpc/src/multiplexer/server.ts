@@ -4,8 +4,16 @@
  * It needs no credentials, so it takes calls only for `requestTimeoutMs`, which limits how long it can hold memory.
  */
 import { CallService } from '@fleetmq/gen/client/calls';
-import { DomainError, Ring, whenAborted } from '@fleetmq/shared';
-import { BusyMap, type Claim, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
+import {
+  BusyMap,
+  type Claim,
+  DomainError,
+  endOfStream,
+  type PolledSource,
+  PolledStream,
+  Ring,
+  whenAborted,
+} from '@fleetmq/shared';
 import { Call, cancelledByClient } from '../call/call.ts';
 import { toDomainError, toErrorResponse } from '../call/errors.ts';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '../call/routes.ts';

@@ -7,7 +7,7 @@
  */
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import { afterRunning } from '@fleetmq/shared/internal';
+import { afterRunning } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 
 const startsPerTurn = 8;

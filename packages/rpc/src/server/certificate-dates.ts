@@ -1,5 +1,5 @@
 /** Decides whether the dates of the certificates in one file need attention, and describes them. */
-import type { Finding, Subject } from '@fleetmq/shared/internal';
+import type { Finding, Subject } from '@fleetmq/shared';
 import { parseCertificates } from '@fleetmq/shared/runtime/identity';
 
 export interface Validity {

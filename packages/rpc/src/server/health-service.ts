@@ -8,8 +8,7 @@
 
 import { Code, ConnectError } from '@connectrpc/connect';
 import { Health, HealthCheckResponse_ServingStatus } from '@fleetmq/gen/grpc/health/v1/health';
-import { DomainError, pause } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded, pause } from '@fleetmq/shared';
 import { nodeTimers } from '@fleetmq/shared/node';
 import { type ServiceRoutes, typedRoutes } from '../call/routes.ts';
 

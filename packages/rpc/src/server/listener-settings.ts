@@ -3,7 +3,7 @@
  * `ListenerLimits`, `LaneLimits` and `MessageBudget` describe how they are enforced.
  */
 
-import type { MessageBudget } from '@fleetmq/shared/internal';
+import type { MessageBudget } from '@fleetmq/shared';
 import { type MetricsRegistry, setting } from '@fleetmq/shared/node';
 import type { LaneLimits } from '../call/environment.ts';
 import type { ListenerLimits } from './rpc-server-limits.ts';

@@ -3,17 +3,18 @@ import { create } from '@bufbuild/protobuf';
 import { durationFromMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { ConditionSchema, Severity, type Condition as WireCondition } from '@fleetmq/gen/client/conditions';
 import { type GatewayReport, NodeConditionService } from '@fleetmq/gen/controller/node_conditions';
-import { type Clock, DomainError } from '@fleetmq/shared';
 import {
+  type Clock,
   type Condition,
   type Conditions,
   crashesAfter,
   crashFindings,
+  DomainError,
   type Finding,
   peerClock,
   type Run,
   type Subject,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '../call/routes.ts';
 
 export interface NodeConditionOptions {

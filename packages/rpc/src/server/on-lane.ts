@@ -5,18 +5,10 @@
  *
  * The only call context that these handlers receive is the abort signal, and the values that hold the caller's rights.
  */
-import {
-  create,
-  type DescMessage,
-  type DescMethodUnary,
-  fromBinary,
-  type Message,
-  type MessageShape,
-  toBinary,
-} from '@bufbuild/protobuf';
+import { create, type DescMethodUnary, type Message, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
-import { DomainError } from '@fleetmq/shared';
 import { type RawRoute, rawUnary, type ServiceRoutes } from '../call/routes.ts';
+import { decodeRequest } from '../call/typed-routes.ts';
 
 type Handler = (request: Message, context: Pick<HandlerContext, 'signal' | 'values'>) => Message | Promise<Message>;
 
@@ -36,16 +28,4 @@ function unaryRoute(method: DescMethodUnary, handler: Handler): RawRoute {
     const answer = await handler(decodeRequest(method, bytes), { signal, values });
     return toBinary(method.output, create(method.output, answer));
   });
-}
-
-/** Throws INVALID_REQUEST if the bytes are not a valid request for this method. */
-export function decodeRequest<Input extends DescMessage>(
-  { name, input }: { readonly name: string; readonly input: Input },
-  bytes: Uint8Array,
-): MessageShape<Input> {
-  try {
-    return fromBinary(input, bytes);
-  } catch (error) {
-    throw new DomainError('INVALID_REQUEST', `the ${name} request is not valid protobuf`, { cause: error });
-  }
 }

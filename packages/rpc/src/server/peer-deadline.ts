@@ -1,5 +1,5 @@
 /** A listener's timeout for something that a peer must do. */
-import { afterRunning } from '@fleetmq/shared/internal';
+import { afterRunning } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { afterPoll } from '../lane/after-poll.ts';
 

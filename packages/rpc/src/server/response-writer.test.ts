@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
 import { after, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { MessageBudget } from '@fleetmq/shared/internal';
+import { MessageBudget } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import * as fc from 'fast-check';

@@ -5,10 +5,17 @@
  * Node reports only that a whole write is complete, so a frame is written in slices, one at a time. Each shows that the client is
  * reading, and Node never has more than one slice of a stream, which keeps its own limit on a connection's memory out of reach.
  */
-import { assert, type DomainError, type Timer } from '@fleetmq/shared';
-import { afterRunning, type Claim, LimitExceeded, Pacer, runningMs } from '@fleetmq/shared/internal';
-import { nodeClock } from '@fleetmq/shared/node';
-import { afterAccepting } from '@fleetmq/shared/runtime/internal';
+import {
+  afterRunning,
+  assert,
+  type Claim,
+  type DomainError,
+  LimitExceeded,
+  Pacer,
+  runningMs,
+  type Timer,
+} from '@fleetmq/shared';
+import { afterAccepting, nodeClock } from '@fleetmq/shared/node';
 import { type Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import type { OnLeft } from '../call/push.ts';

@@ -1,6 +1,6 @@
 /** Recognizes a connection's protocol by its first bytes. */
 import type { Socket } from 'node:net';
-import { afterRunning } from '@fleetmq/shared/internal';
+import { afterRunning } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 
 export type Protocol = 'http1' | 'http2' | 'kafka';

@@ -9,8 +9,8 @@ import { readFile } from 'node:fs/promises';
 import { createSecureContext, type TlsOptions } from 'node:tls';
 import { DomainError, type Logger } from '@fleetmq/shared';
 import type { TlsFiles } from '@fleetmq/shared/node';
+import { LinkedPath } from '@fleetmq/shared/node';
 import { asTrustAnchors, parseCertificates } from '@fleetmq/shared/runtime/identity';
-import { LinkedPath } from '@fleetmq/shared/runtime/internal';
 import { reasonOf } from '../lane/client-socket.ts';
 
 /** A node's certificate, key and CA in PEM format. */

@@ -9,7 +9,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
 import type { Logger } from '@fleetmq/shared';
-import { type Finding, type Subject, taskFailing } from '@fleetmq/shared/internal';
+import { type Finding, type Subject, taskFailing } from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { type CommonSecuritySettings, nodeTlsFiles } from '@fleetmq/shared/node';
 import { describeNode, type NodeIdentity, nodeIdentityOf } from '@fleetmq/shared/runtime/identity';

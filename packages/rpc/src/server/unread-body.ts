@@ -6,8 +6,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
 import { ConnectError } from '@connectrpc/connect';
-import { isDomainError } from '@fleetmq/shared';
-import { afterRunning } from '@fleetmq/shared/internal';
+import { afterRunning, isDomainError } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { cancelledByClient } from '../call/call.ts';
 import { toConnectError } from '../call/errors.ts';

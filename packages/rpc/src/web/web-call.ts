@@ -7,7 +7,7 @@
  */
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { DomainError, Timer } from '@fleetmq/shared';
-import { afterRunning } from '@fleetmq/shared/internal';
+import { afterRunning } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { type OnLeft, pushKey } from '../call/push.ts';

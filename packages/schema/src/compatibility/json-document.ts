@@ -3,7 +3,7 @@
  * keywords are only annotations. The validator and the compatibility rules share it, so that they cannot disagree.
  */
 
-import { toWellFormed } from '@fleetmq/shared/internal';
+import { toWellFormed } from '@fleetmq/shared';
 
 export type JsonObject = Record<string, unknown>;
 

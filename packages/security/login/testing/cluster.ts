@@ -1,8 +1,7 @@
 /** A cluster for authentication tests: nodes with their own copies of the metadata, on a clock that tests move by hand. */
 import { create } from '@bufbuild/protobuf';
 import { AuthService } from '@fleetmq/gen/client/auth';
-import { emptyCluster, MetadataImage, securityKey } from '@fleetmq/metadata';
-import { withFormerPasswords } from '@fleetmq/metadata/internal';
+import { emptyCluster, MetadataImage, securityKey, withFormerPasswords } from '@fleetmq/metadata';
 import { deriveCredential, ScramClient } from '@fleetmq/security/scram';
 import { DomainError, seededRandom, silentLogger } from '@fleetmq/shared';
 import { securitySettings } from '@fleetmq/shared/node';

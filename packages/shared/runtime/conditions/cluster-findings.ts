@@ -4,7 +4,7 @@
  */
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus, DescribeClusterResponse } from '@fleetmq/gen/controller/admin';
-import { type backupHealthOf, countOf, type Finding } from '@fleetmq/shared/internal';
+import { type backupHealthOf, countOf, type Finding } from '@fleetmq/shared';
 
 export function* clusterFindings(cluster: Omit<DescribeClusterResponse, '$typeName'>): Generator<Finding> {
   const { lostMetadata, controllers, brokers } = cluster;

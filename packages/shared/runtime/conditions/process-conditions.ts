@@ -3,11 +3,12 @@
  * knows. A measurement that fails or hangs is itself a condition, and its last result stays in place.
  */
 import { access, constants, statfs } from 'node:fs/promises';
-import { DomainError, type Logger } from '@fleetmq/shared';
 import {
   ClockWatch,
   type Conditions,
+  DomainError,
   type Finding,
+  type Logger,
   type Shortage,
   SupervisedTask,
   shortageFinding,
@@ -15,7 +16,7 @@ import {
   type Usage,
   usageFindings,
   warningShare,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { LinkedPath } from '../disk/linked-path.ts';
 import { memoryLimit } from '../host/host-memory.ts';
 import { fileUsage, heapUsage, mapUsage, memoryUsage, taskUsage } from '../host/host-usage.ts';

@@ -2,17 +2,19 @@
  * Keeps the file `last-run.json`, from which a node learns at startup whether it had crashed, and which time its clock had
  * reached. The file only feeds conditions, so one that is missing, corrupt or unwritable never stops a node.
  */
-import { type Disk, isDomainError, type Logger } from '@fleetmq/shared';
 import {
   ClockWatch,
   crashesAfter,
   crashFindings,
+  type Disk,
   type Finding,
+  isDomainError,
+  type Logger,
   type Run,
   type Subject,
   SupervisedTask,
   taskFailing,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '../ports/node-clock.ts';
 
 interface StoredRun extends Run {

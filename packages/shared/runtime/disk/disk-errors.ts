@@ -3,8 +3,7 @@
  * distinguished from a failing disk.
  */
 
-import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
-import { LimitExceeded, shortages } from '@fleetmq/shared/internal';
+import { DomainError, type ErrorName, isDomainError, LimitExceeded, shortages } from '@fleetmq/shared';
 import { errnoOf } from '../host/errno.ts';
 import { noteShortage } from '../host/shortage-log.ts';
 

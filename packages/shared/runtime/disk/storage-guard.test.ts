@@ -4,8 +4,16 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Disk, type DiskFile, DomainError, forwardingTo, silentLogger, type Timers } from '@fleetmq/shared';
-import { Conditions, StorageGuard } from '@fleetmq/shared/internal';
+import {
+  Conditions,
+  type Disk,
+  type DiskFile,
+  DomainError,
+  forwardingTo,
+  StorageGuard,
+  silentLogger,
+  type Timers,
+} from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '../ports/node-clock.ts';
 import { waitFor } from '../testing/wait.ts';
 import { openDataFolder } from './data-folder.ts';

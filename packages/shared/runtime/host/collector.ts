@@ -4,7 +4,7 @@
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
+import { ordinaryBufferBytesMax } from '@fleetmq/shared';
 import { memoryLimitBytes } from './memory-limit.ts';
 
 /** Less garbage than this is not worth a pause. */

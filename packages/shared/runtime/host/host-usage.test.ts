@@ -1,14 +1,7 @@
 import assert from 'node:assert/strict';
 import { constants } from 'node:os';
 import { test } from 'node:test';
-import {
-  conditionOf,
-  shortageFinding,
-  shortageOf,
-  shortages,
-  taskFailing,
-  usageFindings,
-} from '@fleetmq/shared/internal';
+import { conditionOf, shortageFinding, shortageOf, shortages, taskFailing, usageFindings } from '@fleetmq/shared';
 import { diskError } from '../disk/disk-errors.ts';
 import { fileUsage, mapUsage, memoryUsage, taskUsage } from './host-usage.ts';
 import { noteFileEnd, noteShortage } from './shortage-log.ts';

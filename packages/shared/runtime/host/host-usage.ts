@@ -1,7 +1,7 @@
 /** Measures how much of the host's limits this process uses. A platform or sandbox that lacks a file has no such measurement. */
 import { readdirSync, statSync } from 'node:fs';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
-import { shortages, type Usage } from '@fleetmq/shared/internal';
+import { shortages, type Usage } from '@fleetmq/shared';
 import { type MemoryLimit, usedBytesOf } from './host-memory.ts';
 import { largestWrittenFile } from './shortage-log.ts';
 import { cgroupsOf, cgroupUsedBytes, numberIn, type ReadText, unlessAbsent } from './system-files.ts';

@@ -1,6 +1,6 @@
 /** Connects the memory budget to a real process: its memory limit, V8's heap and collector, and its metrics. */
 import { setFlagsFromString } from 'node:v8';
-import { MemoryBudget, MemoryGovernor, memoryReserveOf } from '@fleetmq/shared/internal';
+import { MemoryBudget, MemoryGovernor, memoryReserveOf } from '@fleetmq/shared';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 import { nodeClock } from '../ports/node-clock.ts';
 import { collect } from './collector.ts';

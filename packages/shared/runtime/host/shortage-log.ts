@@ -8,7 +8,7 @@ import { type EventEmitter, errorMonitor } from 'node:events';
 import { statfsSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { dirname } from 'node:path';
-import { type Shortage, shortages } from '@fleetmq/shared/internal';
+import { type Shortage, shortages } from '@fleetmq/shared';
 import { errnoOf } from './errno.ts';
 
 const recentMs = 30_000;

@@ -4,8 +4,7 @@
  * Timers deliberately keep the process alive, so that a leaked one shows up as a process or test that does not exit.
  */
 import { setInterval as setRealInterval } from 'node:timers';
-import { assert, type Clock, type Timer, type Timers } from '@fleetmq/shared';
-import { BulkScheduler, PauseDetector } from '@fleetmq/shared/internal';
+import { assert, BulkScheduler, type Clock, PauseDetector, type Timer, type Timers } from '@fleetmq/shared';
 import { afterAccepting } from './accept-priority.ts';
 
 /** The longest delay that Node's timers support, about 24.8 days. */

@@ -1,6 +1,6 @@
 /** Reads the Append condition UnchangedKeys (client/producer.proto), which a gateway authorizes and a leader checks. */
 
-import { UnchangedKeysField } from '@fleetmq/gen/internal';
+import { UnchangedKeysField } from '@fleetmq/gen/fields';
 import { DomainError } from '../errors/errors.ts';
 import { toLatin1 } from '../portable.ts';
 import type { WireReader } from '../protobuf/bytes.ts';

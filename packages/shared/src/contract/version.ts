@@ -2,7 +2,7 @@
  * The API version. The major version defines what calls mean, and a minor or patch difference never causes a rejection.
  */
 
-import { ApiVersionField } from '@fleetmq/gen/internal';
+import { ApiVersionField } from '@fleetmq/gen/fields';
 import { DomainError } from '../errors/errors.ts';
 import type { WireReader } from '../protobuf/bytes.ts';
 import { readMessage, readUint32, visitFields } from '../protobuf/fields.ts';

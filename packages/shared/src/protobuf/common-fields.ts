@@ -4,7 +4,7 @@
  * never becomes 0, and timestamps are rounded down.
  */
 
-import { DurationField, TopicPartitionField } from '@fleetmq/gen/internal';
+import { DurationField, TopicPartitionField } from '@fleetmq/gen/fields';
 import { type ErrorName, errorName } from '../errors/codes.ts';
 import { DomainError } from '../errors/errors.ts';
 import { toResultError } from '../errors/statuses.ts';

@@ -9,7 +9,7 @@
  * Wire format: https://protobuf.dev/programming-guides/encoding
  */
 
-import type { Field } from '@fleetmq/gen/internal';
+import type { Field } from '@fleetmq/gen/fields';
 import { DomainError } from '../errors/errors.ts';
 import { type WireReader, type WireWriter, wireBytes, wireVarint } from './bytes.ts';
 

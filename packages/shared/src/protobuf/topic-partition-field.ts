@@ -1,5 +1,5 @@
 /** Writes a TopicPartition in place. A message with one for each of many partitions then needs no memory for each. */
-import { TopicPartitionField } from '@fleetmq/gen/internal';
+import { TopicPartitionField } from '@fleetmq/gen/fields';
 import type { WireWriter } from './bytes.ts';
 import { writeText } from './fields.ts';
 

@@ -4,7 +4,7 @@
  *
  * Nothing is retried here. After any failure the session ends, and each wait's owner repeats its request as an ordinary call.
  *
- * It has an entry point of its own, because a bundler would put it into a page's first download if `/internal` exported it.
+ * It has an entry point of its own, because a bundler would put it into a page's first download if the main one exported it.
  */
 
 import { whenAborted } from '../async/when-aborted.ts';

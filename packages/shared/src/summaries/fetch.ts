@@ -1,6 +1,6 @@
 /** What a gateway reads of a FetchResponse (client/consumer.proto). Batches are only skipped. */
 
-import { FetchPartitionResponseField, FetchResponseField } from '@fleetmq/gen/internal';
+import { FetchPartitionResponseField, FetchResponseField } from '@fleetmq/gen/fields';
 import type { ErrorName } from '../errors/codes.ts';
 import { DomainError } from '../errors/errors.ts';
 import { WireReader } from '../protobuf/bytes.ts';

@@ -1,6 +1,6 @@
 /** The fields that every client request starts with, under the same numbers as in ProduceRequest: the API version and the client ID. */
 
-import { ProduceRequestField } from '@fleetmq/gen/internal';
+import { ProduceRequestField } from '@fleetmq/gen/fields';
 import { readVersion } from '../contract/version.ts';
 import { type FieldTable, readText } from '../protobuf/fields.ts';
 

@@ -1,6 +1,6 @@
 /** What gateways and brokers read of a ProduceRequest and a ProduceResponse (client/producer.proto). Records are only skipped. */
 
-import { ProduceRequestField, ProduceRequestTag, ProduceResponseField } from '@fleetmq/gen/internal';
+import { ProduceRequestField, ProduceRequestTag, ProduceResponseField } from '@fleetmq/gen/fields';
 import type { ErrorName } from '../errors/codes.ts';
 import { DomainError } from '../errors/errors.ts';
 import { WireReader, wireBytes } from '../protobuf/bytes.ts';

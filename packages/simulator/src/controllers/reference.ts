@@ -17,7 +17,7 @@ import {
 import { type BrokerImage, equalValues, MetadataImage, type PartitionImage } from '@fleetmq/metadata';
 import { decodeConfChange, type Entry, emptyConfState } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
-import { equalBytes } from '@fleetmq/shared/internal';
+import { equalBytes } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { Configurations, type Membership } from './configurations.ts';
 import { Demotions } from './invariants/demotions.ts';

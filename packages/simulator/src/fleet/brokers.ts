@@ -12,8 +12,7 @@ import {
   createBrokerNode,
   createInlineInflater,
 } from '@fleetmq/broker/sim';
-import { AssertionFailure, DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';
-import { MemoryBudget } from '@fleetmq/shared/internal';
+import { AssertionFailure, DomainError, isDomainError, type Logger, MemoryBudget, type Random } from '@fleetmq/shared';
 import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/node';
 import type { Reference } from '../controllers/reference.ts';
 import {

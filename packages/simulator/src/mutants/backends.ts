@@ -1,5 +1,5 @@
 /** Mutants of Pull, and the list of the "backends" scenario. */
-import { PullCall, PullMember } from '@fleetmq/gateway/internal';
+import { PullCall, PullMember } from '@fleetmq/gateway/sim';
 import { backends } from '../fleet/backends/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, together } from './mutant.ts';

@@ -1,6 +1,5 @@
 /** Mutants of the backup and of restores. */
 import { create } from '@bufbuild/protobuf';
-import { OffsetRuns, QueueStates, RewritePass } from '@fleetmq/broker/internal';
 import {
   Archive,
   Backup,
@@ -11,6 +10,9 @@ import {
   History,
   Identity,
   Lineages,
+  OffsetRuns,
+  QueueStates,
+  RewritePass,
   Rounds,
   Term,
   UploadBatch,

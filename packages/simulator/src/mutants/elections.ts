@@ -1,6 +1,6 @@
 /** Mutants of elections: who may vote, who wins, and when an election starts. */
 import { RaftIdentity, RaftInbox } from '@fleetmq/controller/sim';
-import { Configuration, Leader, Log, Protocol } from '@fleetmq/raft/internal';
+import { Configuration, Leader, Log, Protocol } from '@fleetmq/raft';
 import { calmNetwork } from '../seed.ts';
 import { type Mutant, method, patch, twist } from './mutant.ts';
 import {

@@ -1,7 +1,6 @@
 /** Mutants of erasing and its status, which the `backup` scenario's erasure trial must catch. */
-import { JournalRemains, QueueStates, TrimmedRecords } from '@fleetmq/broker/internal';
-import { BrokerFiles } from '@fleetmq/broker/sim';
-import { MarkerSet } from '@fleetmq/log/internal';
+import { BrokerFiles, JournalRemains, QueueStates, TrimmedRecords } from '@fleetmq/broker/sim';
+import { MarkerSet } from '@fleetmq/log';
 import { erasureRules } from '../fleet/backup/erasure-trial.ts';
 import { briefly, restartLeader } from './backup.ts';
 import type { FleetMutant } from './fleet-mutant.ts';

@@ -1,6 +1,6 @@
 /** Mutants of the conditions. */
 import { QueueRunner } from '@fleetmq/broker/sim';
-import { type Condition, Conditions } from '@fleetmq/shared/internal';
+import { type Condition, Conditions } from '@fleetmq/shared';
 import { type HealthSeedPart, health } from '../fleet/health/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patchGetter } from './mutant.ts';

@@ -1,7 +1,7 @@
 /** Mutants of Raft membership changes: quorums, adding and removing members, and the order of changes. */
 import { ConfProposals, LeadershipState, RaftDriver, SnapshotReceiver } from '@fleetmq/controller/sim';
 import type { NodeId } from '@fleetmq/raft';
-import { Configuration, jointVote, Leader, majorityCommitted, ProposalGate } from '@fleetmq/raft/internal';
+import { Configuration, jointVote, Leader, majorityCommitted, ProposalGate } from '@fleetmq/raft';
 import type { LogIndex } from '@fleetmq/shared';
 import type { SeedPart } from '../seed.ts';
 import { type Mutant, method, patch, patchGetter, together } from './mutant.ts';

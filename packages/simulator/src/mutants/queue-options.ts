@@ -1,8 +1,7 @@
 /** Mutants of thinning, priorities and the other rules that need metadata.version 20. */
 import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
 import { JobProgress } from '@fleetmq/client/sim';
-import { type Job, Queue, QueueCoordinator, type QueueMoment } from '@fleetmq/coordinator';
-import { UnfinishedRuns } from '@fleetmq/coordinator/internal';
+import { type Job, Queue, QueueCoordinator, type QueueMoment, UnfinishedRuns } from '@fleetmq/coordinator';
 import { Results, Schedule, Timetable } from '@fleetmq/coordinator/sim';
 import type { QueueSeed, QueuesSeedPart, TrialName } from '../fleet/queues/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';

@@ -1,9 +1,16 @@
 /** Mutants of change records, evicted results, spilled IDs, and the other rules of metadata.version 22 and 23. */
 import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
-import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
-import { Countdowns, cursorsSlot, isSpilled, ResultIndex, SpilledIds } from '@fleetmq/coordinator/internal';
+import {
+  Countdowns,
+  cursorsSlot,
+  isSpilled,
+  Queue,
+  QueueCoordinator,
+  ResultIndex,
+  SpilledIds,
+} from '@fleetmq/coordinator';
 import { JobTable, Schedule } from '@fleetmq/coordinator/sim';
-import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
+import { jobPriorityLevelsMax } from '@fleetmq/shared';
 import type { QueueSeed, QueuesSeedPart } from '../fleet/queues/seed.ts';
 import { retryUnderWrongClock, wrongClockSeed } from '../fleet/queues/wrong-clock.ts';
 import type { FleetSeedPart } from '../fleet/seed.ts';

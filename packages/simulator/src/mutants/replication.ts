@@ -1,7 +1,6 @@
 /** Mutants of Raft log replication and reads: commitment, conflicts and read confirmation. */
 
-import { noIndex } from '@fleetmq/raft';
-import { Configuration, Follower, Leader, LeaderReads, Log } from '@fleetmq/raft/internal';
+import { Configuration, Follower, Leader, LeaderReads, Log, noIndex } from '@fleetmq/raft';
 import type { LogIndex } from '@fleetmq/shared';
 import { type Mutant, method, patch, together } from './mutant.ts';
 import {

@@ -1,7 +1,7 @@
 /** Mutants of membership, revocation, the key index and erasing. */
 import { Partitions, type Replica } from '@fleetmq/broker/sim';
 import { MemberTable, SubjectRows, Upstreams } from '@fleetmq/gateway/sim';
-import { KeyIndex } from '@fleetmq/log/internal';
+import { KeyIndex } from '@fleetmq/log';
 import { Erasures, Log } from '@fleetmq/log/sim';
 import { MetadataImage } from '@fleetmq/metadata';
 import { rooms, topics } from '../fleet/rooms/seed.ts';

@@ -7,8 +7,8 @@ import {
   LossJudge,
   ServerPlanner,
   type Situation,
-} from '@fleetmq/controller/internal';
-import { Conditions } from '@fleetmq/shared/internal';
+} from '@fleetmq/controller/sim';
+import { Conditions } from '@fleetmq/shared';
 import { runServers } from '../fleet/servers/run.ts';
 import type { Plot } from '../fleet/servers/story.ts';
 import { type CatchOptions, type CatchResult, searchSeeds } from './catch.ts';

@@ -3,16 +3,15 @@
  * one fault of the workload's own that exposes it, so nearly every seed catches it.
  */
 import { fromBinary } from '@bufbuild/protobuf';
-import { Acknowledgments, NamedTransactions, Reading, Sequencer } from '@fleetmq/broker/internal';
-import { Producer, Replica } from '@fleetmq/broker/sim';
+import { Acknowledgments, NamedTransactions, Producer, Reading, Replica, Sequencer } from '@fleetmq/broker/sim';
 import { GroupCoordinator, TransactionCoordinator } from '@fleetmq/coordinator';
-import { DeliveryWindow, HeldResult, MemberPartitions, MemberProgress } from '@fleetmq/gateway/internal';
+import { DeliveryWindow, HeldResult, MemberPartitions, MemberProgress } from '@fleetmq/gateway/sim';
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { ProduceRequestSchema } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { IdempotencyWindow } from '@fleetmq/log/internal';
-import { StreamRefusals } from '@fleetmq/rpc/internal';
-import { ResponseOrder } from '@fleetmq/shared/internal';
+import { IdempotencyWindow } from '@fleetmq/log';
+import { StreamRefusals } from '@fleetmq/rpc';
+import { ResponseOrder } from '@fleetmq/shared';
 import type { WriteStyle } from '@fleetmq/testkit/internal';
 import { smallFleet } from '../fleet/seed.ts';
 import { historyRule, orderlyRule, outputTopic } from '../fleet/stubs/ledger.ts';

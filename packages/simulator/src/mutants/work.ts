@@ -1,5 +1,5 @@
 /** Mutants of Work. */
-import { WorkCall } from '@fleetmq/gateway/internal';
+import { WorkCall } from '@fleetmq/gateway/sim';
 import { backends } from '../fleet/backends/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch } from './mutant.ts';

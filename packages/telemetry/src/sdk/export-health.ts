@@ -1,6 +1,6 @@
 /** Reports a failing export as a condition. It logs when the export of a signal starts to fail and when it recovers, rather than each failed attempt. */
 import type { Logger } from '@fleetmq/shared';
-import { type Conditions, taskFailing } from '@fleetmq/shared/internal';
+import { type Conditions, taskFailing } from '@fleetmq/shared';
 import { type ExportResult, ExportResultCode } from '@opentelemetry/core';
 
 /** The next export may be far off, as on a node without sampled requests. */

@@ -3,8 +3,7 @@
  * path keeps its plain counters. A failed export loses nothing: values are cumulative, or else deltas since the last export
  * that the collector accepted.
  */
-import type { Logger } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
+import type { Conditions, Logger } from '@fleetmq/shared';
 import type { CollectedFamily, MetricsRegistry } from '@fleetmq/shared/node';
 import { type HrTime, ValueType } from '@opentelemetry/api';
 import {

@@ -1,7 +1,7 @@
 /** Traces the requests of a ProduceStream by the trace context in each ProduceRequest. Its records are skipped unread. */
 
 import { ProduceResponseSchema } from '@fleetmq/gen/client/producer';
-import { ProduceRequestField, ProduceRequestTag } from '@fleetmq/gen/internal';
+import { ProduceRequestField, ProduceRequestTag } from '@fleetmq/gen/fields';
 import { concatBytes, isDomainError, visitFields, WireReader, WireWriter, wireBytes } from '@fleetmq/shared';
 import type { Context } from '@opentelemetry/api';
 import type { StreamTrace } from '../call-trace.ts';

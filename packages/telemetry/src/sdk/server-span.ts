@@ -4,7 +4,7 @@
  */
 
 import type { GateCall } from '@fleetmq/rpc';
-import { DeadlinePassed } from '@fleetmq/rpc/internal';
+import { DeadlinePassed } from '@fleetmq/rpc';
 import { type DomainError, errorCatalogue, type TraceHeaders, traceHeadersOf } from '@fleetmq/shared';
 import { type Span, SpanStatusCode } from '@opentelemetry/api';
 import type { RequestSpan } from '../call-trace.ts';

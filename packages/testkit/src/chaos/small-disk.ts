@@ -1,7 +1,7 @@
 /** A small private disk (tmpfs) for a data directory, so that it can be filled. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { diskSpaceOf } from '@fleetmq/shared/runtime/internal';
+import { diskSpaceOf } from '@fleetmq/shared/node';
 import { run } from './command.ts';
 import type { Slot } from './slot.ts';
 

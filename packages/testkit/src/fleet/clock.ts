@@ -3,8 +3,7 @@
  * looks as if the machine had slept. Timers that became due fire immediately, and no node is considered dead as a
  * result.
  */
-import { type Clock, DomainError, type Timer, type Timers } from '@fleetmq/shared';
-import { runningMs } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, runningMs, type Timer, type Timers } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 
 /**

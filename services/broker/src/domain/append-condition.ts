@@ -3,8 +3,8 @@
  * the expected offset of every append that succeeded, and a retry must not conflict with its own first attempt.
  */
 
+import type { UnchangedKeys } from '@fleetmq/shared';
 import { DomainError } from '@fleetmq/shared';
-import type { UnchangedKeys } from '@fleetmq/shared/internal';
 
 export interface AppendCondition {
   /** The offset that the first record must get. Undefined means any. */

@@ -1,7 +1,6 @@
 /** Decides which records or jobs belong to the user whose data is being erased. An empty entry must never select everything. */
 import type { RecordView } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
-import { type KeySelection, selectsKey, subjectHeader, toLatin1 } from '@fleetmq/shared/internal';
+import { DomainError, type KeySelection, selectsKey, subjectHeader, toLatin1 } from '@fleetmq/shared';
 
 /** Like the keys, the subjects are in the form of `toLatin1`. */
 export interface ErasureSelector extends KeySelection {

@@ -2,8 +2,7 @@
  * Judges a group's progress from periodic readings of its lag: whether a member has stopped committing, whether retention is about
  * to overtake the group, and whether it has. It only reports, because a handler that is merely slow must be allowed to finish.
  */
-import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
-import { countOf, type Finding } from '@fleetmq/shared/internal';
+import { countOf, type Finding, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 
 /** A group's position in one partition. */
 export interface Reading extends TopicPartitionName {

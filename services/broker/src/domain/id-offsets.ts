@@ -2,7 +2,7 @@
  * Maps job IDs to the offsets of one partition, in 8 bytes each. Only a hash of each ID is kept, so an offset may belong to another.
  * Entries are sorted in runs of consecutive offsets, which makes adding cheap and lets the oldest be dropped as a whole.
  */
-import { hashOfId } from '@fleetmq/shared/internal';
+import { hashOfId } from '@fleetmq/shared';
 
 interface Run {
   readonly baseOffset: number;

@@ -1,8 +1,8 @@
 /** The rules for an import's appends: which requests are valid, what a log does with one, and the frames that it gets. */
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
-import { importIdOf, parseImportMark } from '@fleetmq/metadata/internal';
+import { importIdOf, parseImportMark } from '@fleetmq/metadata';
+import type { CheckedImport, Digest, ImportedBatch } from '@fleetmq/record';
 import { sealFrame } from '@fleetmq/record';
-import type { CheckedImport, Digest, ImportedBatch } from '@fleetmq/record/internal';
 import { type Checksum, concatBytes, DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import { gapFrames } from './backup/restamp.ts';
 

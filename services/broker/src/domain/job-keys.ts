@@ -3,7 +3,7 @@
  * A job that nobody could ask about by then keeps only the key's hash. An erasure never goes by a hash, which another user's key may share.
  */
 import type { RecordView } from '@fleetmq/record';
-import { scopedIdHeader, selectsKey, subjectHeader, toLatin1 } from '@fleetmq/shared/internal';
+import { scopedIdHeader, selectsKey, subjectHeader, toLatin1 } from '@fleetmq/shared';
 import { type ErasureSelector, subjectOf } from './erasure-selector.ts';
 
 export type KeptKeys = 'none' | 'of-end-users' | 'all' | 'all-with-subjects';

@@ -1,5 +1,5 @@
 /** The newest offset of each key in a range of a log. Invariant: every record that was written in [from, to) has been added. */
-import type { UnchangedKeys } from '@fleetmq/shared/internal';
+import type { UnchangedKeys } from '@fleetmq/shared';
 
 /** The memory of an entry, without its key. */
 const entryBytes = 80;

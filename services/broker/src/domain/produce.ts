@@ -5,11 +5,10 @@
  * 7), so building the batch is one copy with a different tag byte per record. Only timestamps are read, because the
  * batch header holds the largest. Malformed records are caught afterwards, when the batch is validated.
  */
-import { RecordBatchField, RecordTag, TimestampTag } from '@fleetmq/gen/internal';
-import { attribute, type BatchHeader, looseRecordTag, recordTag } from '@fleetmq/record';
-import { decodeText, emptyHeader } from '@fleetmq/record/internal';
+import { RecordBatchField, RecordTag, TimestampTag } from '@fleetmq/gen/fields';
+import { attribute, type BatchHeader, decodeText, emptyHeader, looseRecordTag, recordTag } from '@fleetmq/record';
+import type { Span } from '@fleetmq/shared';
 import { DomainError, encodeMs, transientBytes, WireReader, WireWriter, writeText } from '@fleetmq/shared';
-import type { Span } from '@fleetmq/shared/internal';
 
 export interface ProduceBounds {
   /** Applies when a request specifies no timeout. Default 30 s. */

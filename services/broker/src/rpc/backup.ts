@@ -3,7 +3,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type Timestamp, timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { BackupService, type GetBackupStatusResponseSchema } from '@fleetmq/gen/client/backup';
-import { isBackedUp } from '@fleetmq/metadata/internal';
+import { isBackedUp } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { type BrokerId, DomainError } from '@fleetmq/shared';

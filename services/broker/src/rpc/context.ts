@@ -2,8 +2,7 @@
 
 import type { ListenerName, MetadataImage } from '@fleetmq/metadata';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
-import type { BufferPool, Checksum, Clock, Random, Timers } from '@fleetmq/shared';
-import type { Conditions, LimitLog } from '@fleetmq/shared/internal';
+import type { BufferPool, Checksum, Clock, Conditions, LimitLog, Random, Timers } from '@fleetmq/shared';
 import type { BrokerConfig } from '../config.ts';
 import type { FetchBounds } from '../domain/fetch.ts';
 import type { Backup } from '../shell/backup/backup.ts';

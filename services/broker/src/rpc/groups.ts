@@ -16,10 +16,9 @@ import {
   RemoveMemberResponseSchema,
   ResetOffsetsResponseSchema,
 } from '@fleetmq/gen/client/consumer';
-import { hasLevel, requireLevel } from '@fleetmq/metadata';
-import { idleMembersLevel, sessionTimeoutLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, idleMembersLevel, requireLevel, sessionTimeoutLevel } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { assertAccepted, assertCommitted } from '@fleetmq/rpc/internal';
+import { assertAccepted, assertCommitted } from '@fleetmq/rpc';
 import { peerHost } from '@fleetmq/security';
 import { gateCallOf, rightsOf } from '@fleetmq/security/gate';
 import {

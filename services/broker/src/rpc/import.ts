@@ -1,7 +1,6 @@
 /** ImportService, which gateways forward to a partition's leader, a group's coordinator or any broker. */
 import { type ImportRef, ImportService, type ImportSpace } from '@fleetmq/gen/client/import';
-import { requireLevel } from '@fleetmq/metadata';
-import { importLevel } from '@fleetmq/metadata/internal';
+import { importLevel, requireLevel } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { toOffset } from '@fleetmq/shared';
 import { checkImportedOffsets } from '../domain/import.ts';

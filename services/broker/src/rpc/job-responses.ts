@@ -3,7 +3,7 @@
  * then encode their copies in a single turn of the event loop, before any transport could count them.
  */
 import type { Timers } from '@fleetmq/shared';
-import { nextSlice } from '@fleetmq/shared/internal';
+import { nextSlice } from '@fleetmq/shared';
 import type { JobView } from '../wire/queue.ts';
 
 const bulkBytes = 128 * 1024;

@@ -1,8 +1,7 @@
 /** KeyIndexService, on the internal listener only. */
 import { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import { readVersion } from '@fleetmq/metadata';
-import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { decodeRequest } from '@fleetmq/rpc/internal';
+import { decodeRequest, type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { encodeLookupResults, keyLookupOf } from '../wire/keys.ts';
 import type { RpcContext } from './context.ts';
 

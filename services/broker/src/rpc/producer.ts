@@ -1,10 +1,15 @@
 /** Serves ProducerService. The produce calls and Append use raw bytes, and the others use generated types. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { assertAppended, assertProduced, BatchRefusals } from '@fleetmq/rpc/internal';
-import { rightsOf } from '@fleetmq/security/gate';
-import { endUserOf } from '@fleetmq/security/gate/internal';
+import {
+  assertAppended,
+  assertProduced,
+  BatchRefusals,
+  type RawContext,
+  type ServiceRoutes,
+  serviceRoutes,
+} from '@fleetmq/rpc';
+import { endUserOf, rightsOf } from '@fleetmq/security/gate';
 import { multiplexedHeader, transcodedHeader } from '@fleetmq/shared';
 import { spanOf, streamTraceOf } from '@fleetmq/telemetry';
 import { assertEntryCount } from '../domain/produce.ts';

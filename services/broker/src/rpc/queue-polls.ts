@@ -2,12 +2,10 @@
 
 import { create, toBinary } from '@bufbuild/protobuf';
 import { type PollJobsRequest, PollJobsResponseSchema, type PollQueuesRequest } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, hasLevel } from '@fleetmq/metadata';
-import { jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { applicationsLevel, hasLevel, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata';
 import { toErrorResponse } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { pollsPerCallMax, type WaitResult } from '@fleetmq/shared/internal';
+import { DomainError, isDomainError, pollsPerCallMax, type WaitResult } from '@fleetmq/shared';
 import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { leftOut, pollTogether, type QueuePoll } from '../shell/queues/joint-polls.ts';
 import type { QueueRunner } from '../shell/queues/queue-runner.ts';

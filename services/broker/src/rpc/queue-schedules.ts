@@ -2,8 +2,7 @@
 
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { QueueService } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, compareText, requireLevel } from '@fleetmq/metadata';
-import { jobOptionsLevel } from '@fleetmq/metadata/internal';
+import { applicationsLevel, compareText, jobOptionsLevel, requireLevel } from '@fleetmq/metadata';
 import type { QueueRunner } from '../shell/queues/queue-runner.ts';
 import { scheduleFromProto, scheduleToProto } from '../wire/queue-schedules.ts';
 import type { RpcContext } from './context.ts';

@@ -4,8 +4,7 @@ import { ShareWaitsResponseSchema, type Wait, type WaitCall } from '@fleetmq/gen
 import type { RawContext } from '@fleetmq/rpc';
 import { encodeSubject } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
-import { DomainError } from '@fleetmq/shared';
-import { waitsPerCallMax } from '@fleetmq/shared/internal';
+import { DomainError, waitsPerCallMax } from '@fleetmq/shared';
 import type { SharedWait, SharedWaits } from '../shell/queues/shared-waits.ts';
 
 const sessionIdLengthMax = 200;

@@ -26,17 +26,14 @@ import {
   type SubjectJobId,
   type Wait,
 } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
-import { jobOptionsLevel, removalLevel } from '@fleetmq/metadata/internal';
+import { applicationsLevel, hasLevel, isQueue, jobOptionsLevel, removalLevel, requireLevel } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { type DropWatch, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
-import { rightsOf } from '@fleetmq/security/gate';
-import type { CallValues } from '@fleetmq/security/gate/internal';
-import { endUserOf, requireJobKeys } from '@fleetmq/security/gate/internal';
-import { scopedId } from '@fleetmq/security/login/internal';
-import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
-import { type KeySelection, pollsPerCallMax } from '@fleetmq/shared/internal';
+import type { CallValues } from '@fleetmq/security/gate';
+import { endUserOf, requireJobKeys, rightsOf } from '@fleetmq/security/gate';
+import { scopedId } from '@fleetmq/security/login';
+import { assertMajor, DomainError, type KeySelection, pollsPerCallMax, toOffset } from '@fleetmq/shared';
 import { erasureSelectorOf } from '../domain/erasure-selector.ts';
 import { drainQueue, forgetJobIds } from '../shell/queues/emptying.ts';
 import { ErasureStep } from '../shell/queues/erasing.ts';

@@ -6,8 +6,7 @@
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { gatewayDirectoryRoutes, nodeConditionRoutes, onLane } from '@fleetmq/rpc/internal';
+import { gatewayDirectoryRoutes, nodeConditionRoutes, onLane, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { protectClientRoutes, protectInternalRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { DomainError, releaseVersion } from '@fleetmq/shared';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';

@@ -1,7 +1,7 @@
 /** Passes dropped connections to the coordinators, whether a gateway or this broker's client listener has seen them. */
 import { SuspicionService } from '@fleetmq/gen/broker/suspicion';
 import { DropWatch, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { runningMs } from '@fleetmq/shared/internal';
+import { runningMs } from '@fleetmq/shared';
 import { gracePeriods } from '../shell/configured-limits.ts';
 import type { RpcContext } from './context.ts';
 

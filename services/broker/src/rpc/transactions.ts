@@ -18,8 +18,7 @@ import {
   type ProducerService,
 } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
-import { hasLevel } from '@fleetmq/metadata';
-import { namedTransactionsLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, namedTransactionsLevel } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, errorNumber, formatTopicPartition, type TopicId } from '@fleetmq/shared';

@@ -4,15 +4,21 @@ import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/me
 import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
-import type { BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
 import type {
+  BufferPool,
+  Checksum,
+  Clock,
   Conditions,
+  Disk,
   LimitLog,
+  Logger,
   MemoryBudget,
   MemoryShare,
   MessageBudget,
+  Random,
   StorageGuard,
-} from '@fleetmq/shared/internal';
+  Timers,
+} from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';

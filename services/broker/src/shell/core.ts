@@ -11,14 +11,14 @@ import {
   hasLevel,
   type MetadataEvent,
   type MetadataImage,
+  removalLevel,
   transactionsTopic,
+  trimmedRecordsLevel,
 } from '@fleetmq/metadata';
-import { removalLevel, trimmedRecordsLevel } from '@fleetmq/metadata/internal';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
-import { apiVersion, type BrokerId, DomainError, queuesTopic } from '@fleetmq/shared';
-import { MessageBudget } from '@fleetmq/shared/internal';
+import { apiVersion, type BrokerId, DomainError, MessageBudget, queuesTopic } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { passPeriodMs } from '../domain/erasure-status/deadlines.ts';
 import { removalLagMs } from '../domain/removal-lag.ts';

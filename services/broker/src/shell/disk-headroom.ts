@@ -5,8 +5,7 @@
  * Producers are stopped first. Followers can then still copy what their leaders accepted, and groups and transactions
  * can commit for longest.
  */
-import { type Clock, DomainError, isDomainError, type Logger } from '@fleetmq/shared';
-import { type Shortage, shortageOf } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, isDomainError, type Logger, type Shortage, shortageOf } from '@fleetmq/shared';
 
 export interface DiskHeadroomOptions {
   readonly freeBytes: () => Promise<number>;

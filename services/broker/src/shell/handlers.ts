@@ -5,9 +5,8 @@
 import { hasLevel, kafkaParityLevel } from '@fleetmq/metadata';
 import { defaultBatchLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { withReserve } from '@fleetmq/security/internal';
-import { type BrokerId, randomId } from '@fleetmq/shared';
-import { LimitLog } from '@fleetmq/shared/internal';
+import { withReserve } from '@fleetmq/security';
+import { type BrokerId, LimitLog, randomId } from '@fleetmq/shared';
 import { defaultProduceBounds } from '../domain/produce.ts';
 import { BrokerCalls } from './cluster/broker-calls.ts';
 import { groupLimits, transactionLimits } from './configured-limits.ts';

@@ -2,8 +2,7 @@
 
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { observeResponses } from '@fleetmq/rpc';
-import type { Clock } from '@fleetmq/shared';
-import type { MessageBudget } from '@fleetmq/shared/internal';
+import type { Clock, MessageBudget } from '@fleetmq/shared';
 import {
   type Counter,
   countWrites,

@@ -30,7 +30,7 @@ import {
   SupervisedTask,
   type Supervision,
   taskFailing,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { BackupPorts } from './backup/backup.ts';

@@ -14,8 +14,7 @@ import { type FileHandle, lstat, mkdir, open, opendir, readdir, rmdir, stat, unl
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { errnoOf } from '@fleetmq/shared/node';
-import { LinkedPath } from '@fleetmq/shared/runtime/internal';
+import { errnoOf, LinkedPath } from '@fleetmq/shared/node';
 import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
 import type { Leftover } from '../domain/erasure-status/store-holders.ts';
 import {

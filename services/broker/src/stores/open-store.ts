@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
-import { LinkedPath } from '@fleetmq/shared/runtime/internal';
+import { LinkedPath } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { BackupPorts } from '../shell/backup/backup.ts';
 import type { ObjectStore } from '../shell/store/object-store.ts';

@@ -4,7 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isTestedNode } from '@fleetmq/rpc/internal';
+import { isTestedNode } from '@fleetmq/rpc';
 import { seededRandom } from '@fleetmq/shared';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import { testSeed } from '@fleetmq/shared/testing/seed';

@@ -3,8 +3,8 @@
  * which starts with the first call. If the thread dies, its calls fail and the next call starts a new one.
  */
 import type { Worker } from 'node:worker_threads';
-import { isTestedNode } from '@fleetmq/rpc/internal';
-import { startThread } from '@fleetmq/shared/runtime/internal';
+import { isTestedNode } from '@fleetmq/rpc';
+import { startThread } from '@fleetmq/shared/node';
 import {
   type Budget,
   type ByteRange,

@@ -1,18 +1,20 @@
 /** Decodes AppendRequest and encodes AppendResponse (client/producer.proto), which share their numbers with Produce. */
 
-import { AppendRequestField, AppendResponseField } from '@fleetmq/gen/internal';
+import { AppendRequestField, AppendResponseField } from '@fleetmq/gen/fields';
 import {
+  brokerErrorFieldsOf,
   DomainError,
   OffsetConflictError,
   readBool,
   readUint53,
+  readUnchangedKeys,
   text,
+  type UnchangedKeys,
   visitFields,
   WireReader,
   WireWriter,
   writeError,
 } from '@fleetmq/shared';
-import { brokerErrorFieldsOf, readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
 import { ackLevel } from '../domain/custom-acks.ts';
 import { decodeProduce, type ProduceOutcome, type ProduceParams } from './produce.ts';
 

@@ -15,13 +15,17 @@ import {
   StartPositionField,
   SubscribePartitionField,
   SubscribeRequestField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import { UnreadableFrameError } from '@fleetmq/record';
 import {
+  brokerErrorFieldsOf,
   DomainError,
   type FieldTable,
+  fetchResponses,
+  headFields,
   type Lease,
   noTopicPartition,
+  type PartitionSummary,
   property,
   readBool,
   readBytes,
@@ -35,6 +39,7 @@ import {
   readUint32,
   readUint53,
   readUint64,
+  type SummarizedMessage,
   type TopicPartitionName,
   text,
   visitFields,
@@ -42,15 +47,8 @@ import {
   WireWriter,
   wireBytes,
   writeError,
-} from '@fleetmq/shared';
-import {
-  brokerErrorFieldsOf,
-  fetchResponses,
-  headFields,
-  type PartitionSummary,
-  type SummarizedMessage,
   writeTopicPartition,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 
 const cursorBytesMax = 256 * 1024;
 /** The limit for a topic or group name. It exceeds any valid name, so that later validation gives a specific error. */

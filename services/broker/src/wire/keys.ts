@@ -1,14 +1,14 @@
 /** Converts the messages of LookUpKeys (broker/keys.proto). A continuation only narrows its request, so it needs no signature. */
 import { type KeyRange, type LookUpKeysRequest, LookupOrder } from '@fleetmq/gen/broker/keys';
 import type { KeySelection } from '@fleetmq/gen/client/keys';
-import { FoundRecordField, KeyRangeResultField, LookUpKeysResponseField } from '@fleetmq/gen/internal';
+import { FoundRecordField, KeyRangeResultField, LookUpKeysResponseField } from '@fleetmq/gen/fields';
 import {
   type FoundRecord,
   KeyRanges,
   type LookupPosition,
   type LookupRequest,
   selectedKeyBytesMax,
-} from '@fleetmq/log/internal';
+} from '@fleetmq/log';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { DomainError, isDomainError, toResultError, WireReader, WireWriter } from '@fleetmq/shared';
 import { assertPartitionCount } from '../domain/fetch.ts';

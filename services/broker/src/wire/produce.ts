@@ -10,13 +10,20 @@ import {
   ProduceRequestField,
   ProduceResponseField,
   RecordErrorField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import {
+  brokerErrorFieldsOf,
+  clientIdBytesMax,
   DomainError,
+  defaultAcks,
   encodeMs,
   type FieldTable,
+  headFields,
   InvalidRecords,
   noTopicPartition,
+  type ProduceSummary,
+  produceRequests,
+  produceResponses,
   property,
   readBool,
   readBytes,
@@ -26,27 +33,18 @@ import {
   readTopicPartition,
   readUint32,
   readUint64,
+  type SummarizedMessage,
   type TopicPartitionName,
   text,
+  transactionalIdBytesMax,
+  viewAt,
   visitFields,
   WireReader,
   WireWriter,
   writeError,
   writeText,
-} from '@fleetmq/shared';
-import {
-  brokerErrorFieldsOf,
-  clientIdBytesMax,
-  defaultAcks,
-  headFields,
-  type ProduceSummary,
-  produceRequests,
-  produceResponses,
-  type SummarizedMessage,
-  transactionalIdBytesMax,
-  viewAt,
   writeTopicPartition,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import type { AppendCondition } from '../domain/append-condition.ts';
 import { findLooseRecords, type LooseRecords } from '../domain/produce.ts';
 

@@ -2,8 +2,7 @@
 
 import { create, toBinary } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import type { Job, JobPosition, JobReport, JobStatus, QueueOverview } from '@fleetmq/coordinator';
-import type { Throughput } from '@fleetmq/coordinator/internal';
+import type { Job, JobPosition, JobReport, JobStatus, QueueOverview, Throughput } from '@fleetmq/coordinator';
 import {
   type DescribeQueueResponse,
   DescribeQueueResponseSchema,
@@ -23,23 +22,25 @@ import {
   ListJobsResponseField,
   PollJobsResponseField,
   PollQueuesResponseField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import type { QueueConfig } from '@fleetmq/metadata';
-import { settingsWithOptions } from '@fleetmq/metadata/internal';
+import { settingsWithOptions } from '@fleetmq/metadata';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import {
   DomainError,
   fieldTag,
   jobDelayMaxMs,
+  jobProgressBytesMax,
   jobResultBytesMax,
   jobStackBytesMax,
   jobsPerCallMax,
+  longJobDelayMaxMs,
   toOffset,
+  updatedValueBytesMax,
   WireWriter,
   wireVarint,
   writeText,
 } from '@fleetmq/shared';
-import { jobProgressBytesMax, longJobDelayMaxMs, updatedValueBytesMax } from '@fleetmq/shared/internal';
 
 /** A job as it was when a request was decided. Only the fields of `job` that never change may be read. */
 export interface JobView<Position extends JobPosition = Job>

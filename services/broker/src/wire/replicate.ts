@@ -2,7 +2,7 @@
  * Encodes and decodes ReplicateDataRequest and ReplicateDataResponse (broker/replication.proto), leaving the stored
  * bytes untouched.
  */
-import { ReplicateDataRequestField, ReplicateDataResponseField } from '@fleetmq/gen/internal';
+import { ReplicateDataRequestField, ReplicateDataResponseField } from '@fleetmq/gen/fields';
 import { readVersion } from '@fleetmq/metadata';
 import {
   type ErrorName,

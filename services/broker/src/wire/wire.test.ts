@@ -17,8 +17,7 @@ import {
 } from '@fleetmq/gen/client/producer';
 import { type AcknowledgmentLevel, type CompressionType, RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { readBatchHeader } from '@fleetmq/record';
-import { DomainError, errorNumber, isDomainError, WireWriter } from '@fleetmq/shared';
-import { fetchResponses, produceResponses } from '@fleetmq/shared/internal';
+import { DomainError, errorNumber, fetchResponses, isDomainError, produceResponses, WireWriter } from '@fleetmq/shared';
 import * as fc from 'fast-check';
 import { buildLooseBatch } from '../domain/produce.ts';
 import { decodeFetch, decodeFetchBatch, decodeSubscribe, fetchMessage } from './fetch.ts';

@@ -8,17 +8,9 @@
  */
 
 import {
+  borrowingLevel,
   demotionLevel,
   type FeatureLevels,
-  partitionAclsLevel,
-  requireLevel,
-  type SecurityEntry,
-  schemasLevel,
-  tieringLevel,
-  topicSettingLevel,
-} from '@fleetmq/metadata';
-import {
-  borrowingLevel,
   formerPasswordsLevel,
   importIdOf,
   importLevel,
@@ -26,10 +18,16 @@ import {
   invitationOriginLevel,
   kafkaAclsLevel,
   kafkaOperations,
+  partitionAclsLevel,
+  requireLevel,
+  type SecurityEntry,
+  schemasLevel,
   serversLevel,
   sha512Level,
   subjectRevocationLevel,
-} from '@fleetmq/metadata/internal';
+  tieringLevel,
+  topicSettingLevel,
+} from '@fleetmq/metadata';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
 import type { AdjustReassignment, AlterServers, MetadataCommand } from './commands.ts';
 

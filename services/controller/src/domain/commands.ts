@@ -11,14 +11,15 @@ import type {
   ClusterOrigin,
   EndpointImage,
   FeatureLevels,
+  ImportPosition,
   PartitionImage,
   RemoteLog,
   SchemaVersion,
   SecurityEntry,
+  ServerRegistry,
   SlowPart,
   TopicImage,
 } from '@fleetmq/metadata';
-import type { ImportPosition, ServerRegistry } from '@fleetmq/metadata/internal';
 import type {
   BrokerEpoch,
   BrokerId,

@@ -2,9 +2,8 @@
  * Refuses a change that would leave a secured cluster without an administrator. An open cluster checks no rights, so nobody can be
  * locked out of it. The state machine cannot check this, because the logs of earlier releases contain such changes.
  */
-import { type AclEntry, type SecurityView, securityKey } from '@fleetmq/metadata';
-import { isSecuredData } from '@fleetmq/metadata/internal';
-import { hasAdministrator } from '@fleetmq/security/internal';
+import { type AclEntry, isSecuredData, type SecurityView, securityKey } from '@fleetmq/metadata';
+import { hasAdministrator } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 
 /** The part of a change that can take rights on the cluster away. */

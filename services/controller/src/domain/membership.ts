@@ -13,8 +13,7 @@
  * Source: Ongaro, dissertation (2014), sections 4.1 and 4.2.
  */
 
-import { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded } from '@fleetmq/shared';
 import type { PeerAddress } from './peers.ts';
 
 /** An initial voter has an empty host and port 0 until the membership changes. `quorum.peers` has its address. */

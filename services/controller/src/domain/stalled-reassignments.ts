@@ -3,8 +3,7 @@
  * stopped shrinking. A reassignment is judged as a whole, because its partitions take turns under one throttle.
  */
 import { addingReplicas, type MetadataImage } from '@fleetmq/metadata';
-import type { BrokerId } from '@fleetmq/shared';
-import type { Finding } from '@fleetmq/shared/internal';
+import type { BrokerId, Finding } from '@fleetmq/shared';
 import type { CopiedBytes } from './copy-progress.ts';
 
 interface Sample {

@@ -6,6 +6,7 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import type { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   compareText,
+  formerPasswordsLevel,
   hasLevel,
   type QuotaEntry,
   requireLevel,
@@ -14,17 +15,21 @@ import {
   type SecurityView,
   securityKey,
   type UserEntry,
+  withFormerPasswords,
+  withoutKeptPassword,
 } from '@fleetmq/metadata';
-import { formerPasswordsLevel, withFormerPasswords, withoutKeptPassword } from '@fleetmq/metadata/internal';
-import { AclIndex, canonicalHost, checkAcl, toWireGrant } from '@fleetmq/security';
 import {
+  AclIndex,
+  canonicalHost,
   certificateNamedBy,
+  checkAcl,
   hasKafkaRules,
   requireEffective,
   requireMatchableAcl,
   requireMatchableQuota,
   requireUnpadded,
-} from '@fleetmq/security/internal';
+  toWireGrant,
+} from '@fleetmq/security';
 import { type Clock, DomainError } from '@fleetmq/shared';
 import { refuseLockout, type Withdrawal } from '../domain/lockout.ts';
 import { storableUser } from '../domain/storable-user.ts';

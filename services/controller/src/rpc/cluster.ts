@@ -22,10 +22,8 @@ import {
 } from '@fleetmq/gen/controller/cluster';
 import type { RevocationEntry, SecurityEntry } from '@fleetmq/metadata';
 import { brokerIdFromProto, durationToProto, partitionToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
-import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { decodeRequest } from '@fleetmq/rpc/internal';
-import { checkPrincipal } from '@fleetmq/security';
-import { checkSubject } from '@fleetmq/security/internal';
+import { decodeRequest, rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { checkPrincipal, checkSubject } from '@fleetmq/security';
 import { DomainError, type PartitionId, toSafeInteger } from '@fleetmq/shared';
 import type { RemovedReplicas } from '../domain/removed-replicas.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';

@@ -1,7 +1,7 @@
 /** The routes on a controller's internal listener. */
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
-import { gatewayDirectoryRoutes, nodeConditionRoutes, onLane } from '@fleetmq/rpc/internal';
+import { gatewayDirectoryRoutes, nodeConditionRoutes, onLane } from '@fleetmq/rpc';
 import { protectInternalRoutes } from '@fleetmq/security/gate';
 import type { ControllerConfig } from '../config.ts';
 import { ProducerIdBlocks } from '../shell/metadata/producer-id-blocks.ts';

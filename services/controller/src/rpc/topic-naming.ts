@@ -2,8 +2,9 @@
  * Decides who may name a second topic in a topic's settings. Workers write to a queue's stream topic with their own permissions, so
  * whoever chooses it must be able to write to that topic, or to manage it.
  */
+
+import type { CallValues } from '@fleetmq/security/gate';
 import { rightsOf } from '@fleetmq/security/gate';
-import type { CallValues } from '@fleetmq/security/gate/internal';
 import { DomainError } from '@fleetmq/shared';
 import type { TopicNaming } from '../domain/planning/plan.ts';
 

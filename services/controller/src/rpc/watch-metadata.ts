@@ -3,8 +3,7 @@
  * bytes.
  */
 import type { WatchMetadataRequest } from '@fleetmq/gen/controller/cluster';
-import { type MetadataImage, unsupportedFeature } from '@fleetmq/metadata';
-import { isSecuredData } from '@fleetmq/metadata/internal';
+import { isSecuredData, type MetadataImage, unsupportedFeature } from '@fleetmq/metadata';
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError, toSafeInteger } from '@fleetmq/shared';
 import type { GatewayWatches } from '../shell/metadata/gateway-watches.ts';

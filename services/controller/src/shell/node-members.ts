@@ -3,7 +3,7 @@
  */
 import type { Transport } from '@connectrpc/connect';
 import type { FeatureLevels } from '@fleetmq/metadata';
-import { authorityOf } from '@fleetmq/metadata/internal';
+import { authorityOf } from '@fleetmq/metadata';
 import type { LogIndex } from '@fleetmq/shared';
 import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';

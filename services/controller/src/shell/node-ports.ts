@@ -2,8 +2,7 @@
 
 import type { Transport } from '@connectrpc/connect';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
-import type { Checksum, Clock, DomainError, Logger, Random, Timers } from '@fleetmq/shared';
-import type { Conditions, StorageGuard } from '@fleetmq/shared/internal';
+import type { Checksum, Clock, Conditions, DomainError, Logger, Random, StorageGuard, Timers } from '@fleetmq/shared';
 import type { DataFolder, ServiceContext } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';

@@ -7,8 +7,7 @@
 import type { MetadataImage } from '@fleetmq/metadata';
 import { memberIds } from '@fleetmq/raft';
 import { AccessGate } from '@fleetmq/security/gate';
-import { type Clock, DomainError } from '@fleetmq/shared';
-import { Conditions, type StorageGuard } from '@fleetmq/shared/internal';
+import { type Clock, Conditions, DomainError, type StorageGuard } from '@fleetmq/shared';
 import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';

@@ -4,10 +4,15 @@
  */
 export { type ControllerConfig, controllerSchema } from '../config.ts';
 export { applyCommand } from '../domain/apply/apply.ts';
+export { BrokerLinks } from '../domain/broker-links.ts';
 export type { MetadataCommand } from '../domain/commands.ts';
+export { FullDisks } from '../domain/full-disks.ts';
 export { Liveness } from '../domain/liveness.ts';
 export { isRetired } from '../domain/membership.ts';
 export { MinInsync } from '../domain/min-insync.ts';
+export type { Evidence } from '../domain/servers/loss-risk.ts';
+export type { Action } from '../domain/servers/planner.ts';
+export type { Situation } from '../domain/servers/situation.ts';
 export { Slowness } from '../domain/slowness.ts';
 export { controllerRoutes } from '../rpc/routes.ts';
 export { MetadataFeed } from '../shell/metadata/metadata-feed.ts';
@@ -21,6 +26,8 @@ export { RaftDriver } from '../shell/raft/raft-driver.ts';
 export { RaftIdentity } from '../shell/raft/raft-identity.ts';
 export { RaftInbox } from '../shell/raft/raft-inbox.ts';
 export { SnapshotReceiver } from '../shell/raft/snapshot-receiver.ts';
+export { LossJudge } from '../shell/servers/loss-judge.ts';
+export { ServerPlanner } from '../shell/servers/server-planner.ts';
 export { HardStateFiles } from '../shell/storage/hard-state.ts';
 export { DiskRaftStorage, type StorageWrite } from '../shell/storage/raft-storage.ts';
 export { RaftWal } from '../shell/storage/raft-wal.ts';

@@ -12,10 +12,10 @@ import {
   describeClusterConfig,
   describeKafkaSettings,
   describeTopicConfig,
+  importIdOf,
   type MetadataImage,
   replicationFactorOf,
 } from '@fleetmq/metadata';
-import { importIdOf } from '@fleetmq/metadata/internal';
 import { configEntryToProto, newestSchemaToProto, partitionToProto } from '@fleetmq/metadata/wire';
 import { DomainError, type PartitionId, type TopicPartition } from '@fleetmq/shared';
 import type { AlterConfig } from '../domain/commands.ts';

@@ -25,19 +25,19 @@ import {
 } from '@fleetmq/gen/controller/metadata_log';
 import type { AlterRemoteLogCommand } from '@fleetmq/gen/controller/remote_log';
 import type { AlterSecurityCommand } from '@fleetmq/gen/controller/security_state';
-import { compareText } from '@fleetmq/metadata';
-import { copyOrigin, importPositionFromProto, importPositionToProto } from '@fleetmq/metadata/internal';
+import { compareText, copyOrigin, importPositionFromProto, importPositionToProto } from '@fleetmq/metadata';
 import {
   brokerIdFromProto,
   endpointFromProto,
   endpointToProto,
+  registryFromProto,
+  registryToProto,
   remoteLogFromProto,
   remoteLogToProto,
   securityEntryFromProto,
   securityEntryToProto,
   topicIdFromProto,
 } from '@fleetmq/metadata/wire';
-import { registryFromProto, registryToProto } from '@fleetmq/metadata/wire/internal';
 import {
   type BrokerEpoch,
   DomainError,

@@ -13,7 +13,7 @@ import {
   type UpsertScramUserRequest,
 } from '@fleetmq/gen/controller/admin';
 import type { AclEntry, QuotaEntry, UserEntry } from '@fleetmq/metadata';
-import { keptPassword } from '@fleetmq/metadata/internal';
+import { keptPassword } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { checkAcl } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';

@@ -5,7 +5,7 @@
 
 import { toBinary } from '@bufbuild/protobuf';
 import { type RaftPeer, RaftPeerSchema } from '@fleetmq/gen/controller/raft';
-import { WatchMetadataResponseField } from '@fleetmq/gen/internal';
+import { WatchMetadataResponseField } from '@fleetmq/gen/fields';
 import { type MetadataVersion, type Term, WireWriter } from '@fleetmq/shared';
 
 /** The protobuf field number of `events`. */

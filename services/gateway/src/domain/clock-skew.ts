@@ -4,7 +4,7 @@
  *
  * Sources: Cristian's algorithm, and etcd's threshold of one second.
  */
-import { describeOffset, type Finding, type Subject } from '@fleetmq/shared/internal';
+import { describeOffset, type Finding, type Subject } from '@fleetmq/shared';
 
 /** The bounds of a node's time less this gateway's. */
 export interface ClockOffset {

@@ -7,8 +7,9 @@
  * later one was or may have been written, because that would reorder them. Its caller is told that it was not written,
  * or that the outcome is unknown. All in-flight requests are always on the same upstream.
  */
+
+import type { ProduceSummary } from '@fleetmq/shared';
 import { assert, type DomainError, type TopicPartitionName } from '@fleetmq/shared';
-import type { ProduceSummary } from '@fleetmq/shared/internal';
 import { type Failure, isFinal, isOpen, type RetryStep, stepAtLeader, unansweredError, unknownError } from './retry.ts';
 
 /** An encoded ProduceRequest, with the fields that the gateway needs to route and retry it. */

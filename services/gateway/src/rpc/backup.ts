@@ -2,8 +2,7 @@
 import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { BackupService } from '@fleetmq/gen/client/backup';
-import { backupCoordinatorOf, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
-import { removalLevel } from '@fleetmq/metadata/internal';
+import { backupCoordinatorOf, backupLevel, hasLevel, removalLevel, requireLevel } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';

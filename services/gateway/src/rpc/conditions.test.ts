@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conditionToProto } from '@fleetmq/rpc/internal';
-import { conditionCatalogue, conditionOf } from '@fleetmq/shared/internal';
+import { conditionToProto } from '@fleetmq/rpc';
+import { conditionCatalogue, conditionOf } from '@fleetmq/shared';
 import { visibleConditions } from './conditions.ts';
 
 const monitor = { allows: (_operation, type) => type === 'cluster' };

@@ -8,7 +8,7 @@ import { type Condition, ConditionSchema, ConditionService, Severity } from '@fl
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
-import { hiddenFinding, sortConditions } from '@fleetmq/shared/internal';
+import { hiddenFinding, sortConditions } from '@fleetmq/shared';
 import type { ConditionCollector } from '../shell/conditions/collect.ts';
 
 const perCodeMax = 100;

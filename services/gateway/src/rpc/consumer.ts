@@ -1,8 +1,7 @@
 /** ConsumerService: routes reads to the partitions' leaders, and group calls to the group's coordinator. */
 import { type DescMethod, fromBinary } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { assertAccepted, assertCommitted } from '@fleetmq/rpc/internal';
+import { assertAccepted, assertCommitted, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Logins } from '@fleetmq/security/login';
 import { type Checksum, concatBytes, type Random, type TopicPartitionName } from '@fleetmq/shared';
 import type { Budgets } from '../shell/budgets.ts';

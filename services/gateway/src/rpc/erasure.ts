@@ -1,7 +1,6 @@
 /** ErasureService: forwards each call to the partition's leader. */
 import { ErasureService } from '@fleetmq/gen/client/erasure';
-import { requireLevel } from '@fleetmq/metadata';
-import { removalLevel } from '@fleetmq/metadata/internal';
+import { removalLevel, requireLevel } from '@fleetmq/metadata';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { GatewayNode } from '../shell/node.ts';
 import { callPartitionLeader } from '../shell/routing/broker-calls.ts';

@@ -2,8 +2,7 @@
 import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { type AppendImportRequest, ImportService } from '@fleetmq/gen/client/import';
-import { hasLevel, requireLevel, topicSettings } from '@fleetmq/metadata';
-import { importLevel, largeRecordsLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, importLevel, largeRecordsLevel, requireLevel, topicSettings } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import type { GatewayNode } from '../shell/node.ts';
 import { type CallContext, callPartitionLeader } from '../shell/routing/broker-calls.ts';

@@ -5,9 +5,15 @@
 
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { assertAppended, assertProduced, BatchRefusals } from '@fleetmq/rpc/internal';
-import { endUserOf } from '@fleetmq/security/gate/internal';
+import {
+  assertAppended,
+  assertProduced,
+  BatchRefusals,
+  type RawContext,
+  type ServiceRoutes,
+  serviceRoutes,
+} from '@fleetmq/rpc';
+import { endUserOf } from '@fleetmq/security/gate';
 import type { Random } from '@fleetmq/shared';
 import type { CallShare } from '../shell/end-users/call-share.ts';
 import { appendAs } from '../shell/end-users/writes.ts';

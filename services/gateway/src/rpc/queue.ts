@@ -2,11 +2,9 @@
 
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, queuesLevel, readVersion, requireLevel } from '@fleetmq/metadata';
-import { removalLevel } from '@fleetmq/metadata/internal';
+import { applicationsLevel, queuesLevel, readVersion, removalLevel, requireLevel } from '@fleetmq/metadata';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { rightsOf } from '@fleetmq/security/gate';
-import { endUserOf } from '@fleetmq/security/gate/internal';
+import { endUserOf, rightsOf } from '@fleetmq/security/gate';
 import { type BrokerId, DomainError, readUint53, type WireReader } from '@fleetmq/shared';
 import { leaderOf } from '../domain/locate.ts';
 import { type MessageContext, untilDraining } from '../shell/messages/calls.ts';

@@ -3,8 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { createContextValues } from '@connectrpc/connect';
 import { ownCallValues } from '@fleetmq/security/gate';
-import { DomainError, silentLogger } from '@fleetmq/shared';
-import { LimitLog, MemoryBudget } from '@fleetmq/shared/internal';
+import { DomainError, LimitLog, MemoryBudget, silentLogger } from '@fleetmq/shared';
 import { HandClock } from '@fleetmq/shared/testing';
 import { Budgets } from './budgets.ts';
 

@@ -4,18 +4,12 @@
  */
 
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { discardMessage, sizeOf, uncountedBytesMax } from '@fleetmq/rpc/internal';
+import { discardMessage, sizeOf, uncountedBytesMax } from '@fleetmq/rpc';
+import { isScoped } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
-import { isScoped } from '@fleetmq/security/internal';
 import type { Clock, Timers } from '@fleetmq/shared';
-import {
-  type Claim,
-  type LimitLog,
-  type MemoryBudget,
-  type MemoryUseName,
-  MessageBudget,
-} from '@fleetmq/shared/internal';
-import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
+import { type Claim, type LimitLog, type MemoryBudget, type MemoryUseName, MessageBudget } from '@fleetmq/shared';
+import { collectIfScarce } from '@fleetmq/shared/node';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { GatewayConfig } from '../config.ts';
 import type { FetchBounds } from '../wire/fetch.ts';

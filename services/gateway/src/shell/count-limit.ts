@@ -8,7 +8,7 @@ import {
   memoryBudgetText,
   nearCapacity,
   type Subject,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 
 const retryAfterMs = 1_000;
 

@@ -18,7 +18,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import type { BufferPool, Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
-import { Conditions, LimitLog, MemoryBudget, nearCapacity } from '@fleetmq/shared/internal';
+import { Conditions, LimitLog, MemoryBudget, nearCapacity } from '@fleetmq/shared';
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
 import { callsOf } from '../domain/call-shares.ts';

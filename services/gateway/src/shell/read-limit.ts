@@ -3,9 +3,9 @@
  * responses have needed lately. Every method has its own limit, so that one whose server is down delays no other.
  */
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { sizeOf } from '@fleetmq/rpc/internal';
+import { sizeOf } from '@fleetmq/rpc';
 import type { Clock, Timers } from '@fleetmq/shared';
-import { MessageBudget } from '@fleetmq/shared/internal';
+import { MessageBudget } from '@fleetmq/shared';
 
 /** The reservation follows a large response at once, and shrinks with each smaller one. */
 const expected = { min: 384 * 1024, max: 4 * 2 ** 20, decay: 0.95 };

@@ -1,6 +1,6 @@
 /** Turns a subscription into the response stream of a raw route. */
 import type { RawMessage } from '@fleetmq/rpc';
-import { type Relay, relaying } from '@fleetmq/shared/internal';
+import { type Relay, relaying } from '@fleetmq/shared';
 
 /** `next` returns undefined at the end. */
 export type ResponseSource = { next(): Promise<RawMessage | undefined> } & (Disposable | AsyncDisposable);

@@ -10,17 +10,10 @@ import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
-import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
+import { retireConnection, whenClosed } from '@fleetmq/rpc';
+import { ownerOf } from '@fleetmq/security';
 import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
-import { ownerOf } from '@fleetmq/security/internal';
-import {
-  type Finding,
-  type LimitLog,
-  type MemoryBudget,
-  type Relay,
-  relaying,
-  type Subject,
-} from '@fleetmq/shared/internal';
+import { type Finding, type LimitLog, type MemoryBudget, type Relay, relaying, type Subject } from '@fleetmq/shared';
 import type { GatewayConfig } from '../config.ts';
 import { CountLimit } from './count-limit.ts';
 import { isFeedKey } from './feeds/feed-stream.ts';

@@ -2,7 +2,7 @@
  * Reads an end user's AppendRequest and encodes it again. Only the fields that are named here reach the leader, so it cannot
  * find anything in the request that the gateway has not checked.
  */
-import { AppendRequestField, HeaderField, RecordField } from '@fleetmq/gen/internal';
+import { AppendRequestField, HeaderField, RecordField } from '@fleetmq/gen/fields';
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import {
   type FieldTable,
@@ -18,8 +18,8 @@ import {
   WireReader,
   WireWriter,
   writeText,
+  writeTopicPartition,
 } from '@fleetmq/shared';
-import { writeTopicPartition } from '@fleetmq/shared/internal';
 import { invalid } from '../domain/messages/publish.ts';
 import { readHeader } from './messages/publish.ts';
 

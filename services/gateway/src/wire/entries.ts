@@ -18,12 +18,13 @@ import {
   ProduceBatchResponseField,
   ProducePartitionDataField,
   ProducePartitionResponseField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import { readVersion } from '@fleetmq/metadata';
 import {
   DomainError,
   type ErrorFields,
   type ErrorName,
+  errorFieldsOf,
   type FieldVisitor,
   noTopicPartition,
   readBytes,
@@ -36,8 +37,8 @@ import {
   WireReader,
   WireWriter,
   writeError,
+  writeTopicPartition,
 } from '@fleetmq/shared';
-import { errorFieldsOf, writeTopicPartition } from '@fleetmq/shared/internal';
 
 /** The field numbers in which multi-partition calls differ. The version, the partition and a response's error are where Fetch has them. */
 export interface CallLayout {

@@ -1,8 +1,7 @@
 /** Reads the request of OpenFeeds. The requests of its calls stay encoded. */
 
 import { type OpenFeedsRequest, OpenFeedsRequestSchema } from '@fleetmq/gen/client/feeds';
-import { DomainError, visitFields, WireReader } from '@fleetmq/shared';
-import { feedsPerStreamMax } from '@fleetmq/shared/internal';
+import { DomainError, feedsPerStreamMax, visitFields, WireReader } from '@fleetmq/shared';
 import { decodeRequest } from './decode-request.ts';
 
 export const waitMaxMs = 30_000;

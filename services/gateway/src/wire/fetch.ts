@@ -6,7 +6,7 @@
  * Invariants: the response has one result per entry, in order. An emptied result has the requested offset as its next
  * offset. The first partition with data, in the current rotation, is never emptied, however large it is.
  */
-import { FetchPartitionField, FetchPartitionResponseField, FetchRequestField } from '@fleetmq/gen/internal';
+import { FetchPartitionField, FetchPartitionResponseField, FetchRequestField } from '@fleetmq/gen/fields';
 import {
   DomainError,
   type ErrorName,
@@ -22,8 +22,8 @@ import {
   visitFields,
   WireReader,
   WireWriter,
+  writeTopicPartition,
 } from '@fleetmq/shared';
-import { writeTopicPartition } from '@fleetmq/shared/internal';
 import { type Entry, fetchLayout, type SplitRequest, splitRequest } from './entries.ts';
 
 export interface FetchBounds {

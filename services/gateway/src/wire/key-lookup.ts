@@ -7,8 +7,7 @@ import {
   LookupOrder,
 } from '@fleetmq/gen/broker/keys';
 import { UnreadableFrameError } from '@fleetmq/record';
-import { DomainError, errorName, type TopicId } from '@fleetmq/shared';
-import { fromLatin1, type KeySelection, toLatin1 } from '@fleetmq/shared/internal';
+import { DomainError, errorName, fromLatin1, type KeySelection, type TopicId, toLatin1 } from '@fleetmq/shared';
 import type { KeyedRecord } from '../domain/keys/block.ts';
 
 const orders = {

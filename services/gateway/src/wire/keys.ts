@@ -12,12 +12,21 @@ import {
   FindLastResponseField,
   HistoryResponseField,
   UnfinishedPartitionField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import type { TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { type OpenBatch, openBatch, UnreadableFrameError, viewRecords } from '@fleetmq/record';
-import { DomainError, type TopicPartitionName, toSafeInteger, WireReader, WireWriter } from '@fleetmq/shared';
-import { fromLatin1, type KeySelection, toLatin1, writeTopicPartition } from '@fleetmq/shared/internal';
+import {
+  DomainError,
+  fromLatin1,
+  type KeySelection,
+  type TopicPartitionName,
+  toLatin1,
+  toSafeInteger,
+  WireReader,
+  WireWriter,
+  writeTopicPartition,
+} from '@fleetmq/shared';
 import type { PlacedRecord } from '../domain/keys/newest.ts';
 import { decodeRequest } from './decode-request.ts';
 import { errorResult, fetchLayout, fieldHeader, joinAnswer } from './entries.ts';

@@ -2,7 +2,7 @@
 
 import { create, toBinary } from '@bufbuild/protobuf';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { ProduceBatchRequestField } from '@fleetmq/gen/internal';
+import { ProduceBatchRequestField } from '@fleetmq/gen/fields';
 import {
   type BulkLoadChunk,
   type BulkLoadHeader,

@@ -11,30 +11,28 @@ import {
   ProduceResponseField,
   RecordBatchField,
   RecordBatchTag,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import {
   concatBytes,
   type DomainError,
   type ErrorName,
   encodeMs,
+  errorFieldsOf,
+  type ProduceSummary,
+  produceRequests,
+  produceResponses,
   readBytes,
   readDurationMs,
   readMessage,
   readUint64,
+  readUnchangedKeys,
   text,
+  type UnchangedKeys,
   visitFields,
   WireReader,
   WireWriter,
   writeError,
 } from '@fleetmq/shared';
-import {
-  errorFieldsOf,
-  type ProduceSummary,
-  produceRequests,
-  produceResponses,
-  readUnchangedKeys,
-  type UnchangedKeys,
-} from '@fleetmq/shared/internal';
 import type { ProduceHead } from '../domain/produce-pipeline.ts';
 import { type Entry, produceBatchLayout, type SplitRequest, splitRequest } from './entries.ts';
 

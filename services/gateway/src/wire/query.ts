@@ -7,10 +7,9 @@ import {
   QueryResponseField,
   QueryRowField,
   RecordEventField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import { EventSchema, QueryResponseSchema } from '@fleetmq/gen/streaming/stream';
-import { concatBytes, type TopicPartitionName, WireWriter } from '@fleetmq/shared';
-import { writeTopicPartition } from '@fleetmq/shared/internal';
+import { concatBytes, type TopicPartitionName, WireWriter, writeTopicPartition } from '@fleetmq/shared';
 import { fieldHeader } from './entries.ts';
 
 export type QueryResponseInit = MessageInitShape<typeof QueryResponseSchema>;

@@ -1,9 +1,8 @@
 /** Reads, in one pass, what a gateway needs to forward a request of QueueService. */
 import type { DescMessage } from '@bufbuild/protobuf';
 import { PollJobsRequestSchema } from '@fleetmq/gen/client/queue';
-import { PollQueuesRequestField } from '@fleetmq/gen/internal';
-import { readBytes, readText, visitFields, WireReader } from '@fleetmq/shared';
-import { pollsPerCallMax } from '@fleetmq/shared/internal';
+import { PollQueuesRequestField } from '@fleetmq/gen/fields';
+import { pollsPerCallMax, readBytes, readText, visitFields, WireReader } from '@fleetmq/shared';
 
 /** The gateway rejects only IDs longer than this. It leaves the actual limit to the coordinator, which has its own error message. */
 export const idBytesMax = 65_536;

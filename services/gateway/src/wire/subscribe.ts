@@ -1,17 +1,19 @@
 /** Splits a broker's Subscribe response into its partition results without copying the batches. */
 
-import { FetchPartitionResponseField } from '@fleetmq/gen/internal';
+import { FetchPartitionResponseField } from '@fleetmq/gen/fields';
 import {
   concatBytes,
+  fetchResponses,
   fieldTag,
+  type PartitionSummary,
   readBytes,
   readMessage,
+  viewAt,
   visitFields,
   WireReader,
   WireWriter,
   wireVarint,
 } from '@fleetmq/shared';
-import { fetchResponses, type PartitionSummary, viewAt } from '@fleetmq/shared/internal';
 import type { PartitionResult } from '../domain/subscription.ts';
 import { fetchLayout, fieldHeader } from './entries.ts';
 

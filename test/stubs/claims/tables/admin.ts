@@ -5,7 +5,7 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { Metadata } from '@grpc/grpc-js';
-import { checkImportedBatch, DigestBuilder } from '../../../../packages/record/src/internal.ts';
+import { checkImportedBatch, DigestBuilder } from '../../../../packages/record/src/index.ts';
 import { textOf } from '../../../large-records/testing/records.ts';
 import {
   atGateway,

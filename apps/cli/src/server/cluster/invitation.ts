@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fromBinary } from '@bufbuild/protobuf';
 import { type Invitation, InvitationSchema } from '@fleetmq/gen/controller/servers';
-import { invitationPrefix } from '@fleetmq/metadata/internal';
+import { invitationPrefix } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import type { Member } from './member-file.ts';
 

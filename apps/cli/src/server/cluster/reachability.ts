@@ -6,7 +6,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { serverPortOffsets } from '@fleetmq/metadata/internal';
+import { serverPortOffsets } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { DomainError } from '@fleetmq/shared';
 

@@ -6,8 +6,7 @@
  * compressed, then loses most of its error text, and is finally split into parts. Its value is always kept in full.
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { toWellFormed } from '@fleetmq/shared/internal';
+import { DomainError, isDomainError, toWellFormed } from '@fleetmq/shared';
 import type { ProducerDeps } from '../../producer/deps.ts';
 import type { CompressionName } from '../../producer/options.ts';
 import type { Producer } from '../../producer/producer.ts';

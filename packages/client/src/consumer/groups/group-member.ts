@@ -8,8 +8,7 @@
  * the membership.
  */
 
-import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { type Deferred, DomainError, deferred, formatTopicPartition, randomId } from '@fleetmq/shared';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';

@@ -5,8 +5,7 @@
  * A record that the application has not finished is never committed automatically. A member that is closing starts no
  * new partition, but it keeps committing and releasing partitions until its work in progress has finished.
  */
-import { DomainError, isGone, type Offset, pause, type Timer } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { DomainError, deferred, isGone, type Offset, pause, type Timer } from '@fleetmq/shared';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { cancelled, toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';

@@ -5,8 +5,7 @@
  * Invariants: a transaction covers every record delivered since the previous one, or it fails. A partition is released
  * during an open transaction only after `rebalanceTimeoutMs`, and never once that transaction has sent its offsets.
  */
-import { DomainError, isGone } from '@fleetmq/shared';
-import { type Deferred, deferred } from '@fleetmq/shared/internal';
+import { type Deferred, DomainError, deferred, isGone } from '@fleetmq/shared';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import type { RecordReader } from '../reader.ts';
 import type { GroupCalls, TransactionRef } from './calls.ts';

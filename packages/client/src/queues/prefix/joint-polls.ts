@@ -6,9 +6,8 @@
  */
 
 import { QueueService } from '@fleetmq/gen/client/queue';
-import { PollQueuesRequestField, PollQueuesResponseField } from '@fleetmq/gen/internal';
-import { readBytes, visitFields, WireReader, WireWriter } from '@fleetmq/shared';
-import { pollsPerCallMax } from '@fleetmq/shared/internal';
+import { PollQueuesRequestField, PollQueuesResponseField } from '@fleetmq/gen/fields';
+import { pollsPerCallMax, readBytes, visitFields, WireReader, WireWriter } from '@fleetmq/shared';
 import { toClientError } from '../../rpc/errors.ts';
 import type { LongPollDeps, Route } from '../long-polls.ts';
 

@@ -8,8 +8,7 @@
  * Invariant: every job that runs holds a slot, and a request leases only as many jobs as it holds slots.
  * Invariant: a parked request is in line for slots, or has a watch in flight, so no job is overlooked.
  */
-import { assert, type DomainError } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { assert, type DomainError, deferred } from '@fleetmq/shared';
 import { sleep } from '../../rpc/retry.ts';
 import { type JobPlace, type Poll, type Polled, WorkerLoop, type WorkerPorts } from '../worker-loop.ts';
 import type { Turns } from './turns.ts';

@@ -6,8 +6,7 @@
  *
  * Invariant: `assign` never hands out more slots than are free, and leaves none free while a queue wants one.
  */
-import { assert } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { assert, BusyMap } from '@fleetmq/shared';
 
 export class Turns<Queue> {
   #slotCount: number;

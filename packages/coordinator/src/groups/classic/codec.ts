@@ -1,5 +1,5 @@
 /** Converts the classic parts of a group's head and members to and from `ClassicHead` and `ClassicMember` of `fleetmq.storage.v1`. */
-import { ClassicHeadField, ClassicMemberField, ClassicProtocolField } from '@fleetmq/gen/internal';
+import { ClassicHeadField, ClassicMemberField, ClassicProtocolField } from '@fleetmq/gen/fields';
 import {
   DomainError,
   type FieldTable,

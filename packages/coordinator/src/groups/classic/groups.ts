@@ -8,8 +8,7 @@
  * Pure, like `GroupCoordinator`. Only the deadlines are not stored, so a coordinator that takes over restarts them.
  */
 
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, formatTopicPartition, LimitExceeded } from '@fleetmq/shared';
 import type { GroupLimits } from '../limits.ts';
 import { OffsetRoom } from '../offset-room.ts';
 import { decideCommit } from '../offsets.ts';

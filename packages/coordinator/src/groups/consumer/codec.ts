@@ -1,5 +1,5 @@
 /** Converts a member's `ConsumerState` to and from `fleetmq.storage.v1.ConsumerMember`. */
-import { ConsumerMemberField, ConsumerTopicField } from '@fleetmq/gen/internal';
+import { ConsumerMemberField, ConsumerTopicField } from '@fleetmq/gen/fields';
 import {
   type FieldTable,
   formatTopicPartition,

@@ -5,7 +5,7 @@
  *
  * An entry is stored as a `fleetmq.storage.v1.CancelledJobId`.
  */
-import { CancelledJobIdField } from '@fleetmq/gen/internal';
+import { CancelledJobIdField } from '@fleetmq/gen/fields';
 import { jobIdBytesMax, readBytes, readText, visitFields } from '@fleetmq/shared';
 import type { JobTable } from '../storage/job-table.ts';
 import { attachmentKind, attachmentWriter, decodeCursors, encodeCursors } from '../storage/record-codec.ts';

@@ -3,7 +3,7 @@
  * of its entries has the length of an ID, that ID in UTF-8, and three varints: the job's partition, its offset and the time when
  * it finished.
  */
-import { QueueIdBlockField } from '@fleetmq/gen/internal';
+import { QueueIdBlockField } from '@fleetmq/gen/fields';
 import { readBytes, readUint53, visitFields, WireReader, WireWriter } from '@fleetmq/shared';
 import { attachmentKind, attachmentWriter } from '../storage/record-codec.ts';
 import { createJob, type Job, jobState } from '../values.ts';

@@ -3,7 +3,7 @@
  * Bloom filter stays in memory, and a lookup reads one block. A segment is stored as its blocks, followed by its head, which is a
  * `fleetmq.storage.v1.QueueIdSegment`.
  */
-import { QueueIdSegmentField } from '@fleetmq/gen/internal';
+import { QueueIdSegmentField } from '@fleetmq/gen/fields';
 import { DomainError, readBytes, readUint53, visitFields, type WireReader } from '@fleetmq/shared';
 import { attachmentKind, attachmentWriter, decodeCursors, encodeCursors } from '../storage/record-codec.ts';
 import type { JobPosition } from '../values.ts';

@@ -4,19 +4,23 @@
  * its error.
  */
 
-import { jobDelayHeader, jobDelayMaxMs, jobIdBytesMax, jobIdHeader, occurrenceOf } from '@fleetmq/shared';
 import {
   jobAttemptsHeader,
   jobAttemptsMax,
   jobBackoffHeader,
+  jobDelayHeader,
+  jobDelayMaxMs,
   jobDueTimePrefix,
+  jobIdBytesMax,
+  jobIdHeader,
   jobIfPendingHeader,
   jobIntendedTimePrefix,
   jobMaxWaitHeader,
   jobPriorityHeader,
   longJobDelayMaxMs,
+  occurrenceOf,
   scopedIdHeader,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import type { Intent, JobOptions, NewJob } from '../values.ts';
 
 export interface JobRecord {

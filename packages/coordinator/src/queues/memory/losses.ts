@@ -3,7 +3,7 @@
  * long as that can affect a caller. From metadata.version 23, this is stored as a `fleetmq.storage.v1.QueueLosses`, so that a new
  * coordinator still reports it.
  */
-import { QueueLossesField } from '@fleetmq/gen/internal';
+import { QueueLossesField } from '@fleetmq/gen/fields';
 import { readUint53, visitFields } from '@fleetmq/shared';
 import type { JobTable } from '../storage/job-table.ts';
 import { attachmentKind, attachmentWriter } from '../storage/record-codec.ts';

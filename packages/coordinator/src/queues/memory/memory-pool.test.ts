@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hashOfId } from '@fleetmq/shared/internal';
+import { hashOfId } from '@fleetmq/shared';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { EvictedIds } from '../paging/evicted-ids.ts';
 import { MemoryPool } from './memory-pool.ts';

@@ -4,8 +4,7 @@
  * The table uses linear hashing (Litwin, 1980), which adds one bucket at a time. An ID therefore takes as little memory in a
  * small queue as in a large one, and growing the table never blocks the event loop.
  */
-import { assert } from '@fleetmq/shared';
-import { hashOfId } from '@fleetmq/shared/internal';
+import { assert, hashOfId } from '@fleetmq/shared';
 
 /** The mean number of entries in a bucket. It is large so that the fixed size of a bucket's array hardly counts. */
 const bucketEntries = 64;

@@ -11,8 +11,7 @@
  * cannot start until the page is loaded.
  */
 
-import { assert } from '@fleetmq/shared';
-import { hashOfId } from '@fleetmq/shared/internal';
+import { assert, hashOfId } from '@fleetmq/shared';
 import { waitStartOf } from '../jobs/delays.ts';
 import { countJobs, type JobCounts } from '../jobs/job-counts.ts';
 import { bytesOfJobs, isWorthEvicting } from '../memory/memory.ts';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { needsOf } from '../../testing/needs.ts';
 import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { offsetsOf } from '../../testing/queue-harness.ts';
@@ -133,7 +134,7 @@ test('no new job starts while an evicted page may have one that was due before i
   here.timeMs += 1_000;
   here.add({ key: 'k0' });
   here.queue.advance(here.moment);
-  assert.deepEqual(here.queue.nextJobs(), []);
+  assert.deepEqual(here.queue.schedule.next(), []);
   here.pass(0);
   assert.deepEqual(
     offsetsOf(here.lease(1_000)),
@@ -168,8 +169,8 @@ test('no job passes a higher priority, whatever has yet to be loaded', async () 
       const due = [...pending.values()].filter(({ dueMs }) => dueMs <= here.timeMs);
       const [started] = here.queue.lease({ workerId: 'w', requestId: round }, 1, here.moment, () => 1);
       if (started === undefined) {
-        const { needs, schedule } = here.queue;
-        const [slot] = [...schedule.next().flatMap((entry) => needs.job(entry)), ...needs.maintenance()];
+        const needs = needsOf(here.queue);
+        const [slot] = [...here.queue.schedule.next().flatMap((entry) => needs.job(entry)), ...needs.maintenance()];
         if (slot !== undefined) here.load(slot);
         continue;
       }

@@ -5,10 +5,11 @@
  * A schedule is stored as a `fleetmq.storage.v1.QueueSchedule`.
  */
 
-import { QueueScheduleField } from '@fleetmq/gen/internal';
+import { QueueScheduleField } from '@fleetmq/gen/fields';
 import {
   DomainError,
   jobResultBytesMax,
+  LimitExceeded,
   type Occurrence,
   readBytes,
   readText,
@@ -17,7 +18,6 @@ import {
   type WireReader,
   writeText,
 } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { JobTable } from '../storage/job-table.ts';
 import { attachmentKind, attachmentWriter } from '../storage/record-codec.ts';
 import { firstOccurrence, occurrenceAfter, type Timing } from './timing.ts';

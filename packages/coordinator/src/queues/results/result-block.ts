@@ -2,8 +2,7 @@
  * A block holds the results that share one record in the state log. An evicted block keeps only what is needed to find its
  * results: their positions, and hashes of their IDs.
  */
-import { assert } from '@fleetmq/shared';
-import { hashOfId } from '@fleetmq/shared/internal';
+import { assert, hashOfId } from '@fleetmq/shared';
 import type { HeapItem } from '../scheduling/heap.ts';
 import type { JobPosition } from '../values.ts';
 import { type JobResult, resultKinds, sizeOfResult } from './result-codec.ts';

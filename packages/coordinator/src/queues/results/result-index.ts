@@ -3,8 +3,7 @@
  * are searched one by one, because an index would double their memory, and nearly all lookups are for a job that has just
  * finished.
  */
-import { assert } from '@fleetmq/shared';
-import { hashOfId } from '@fleetmq/shared/internal';
+import { assert, hashOfId } from '@fleetmq/shared';
 import { evictedBlockBytes, evictedResultBytes, keptResultBytes, resultBlockBytes } from '../memory/memory.ts';
 import { Heap } from '../scheduling/heap.ts';
 import type { JobPosition } from '../values.ts';

@@ -4,7 +4,7 @@
  *
  * Invariant: a job never overtakes one with a higher priority that is only waiting for its page or its record to be read.
  */
-import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
+import { jobPriorityLevelsMax } from '@fleetmq/shared';
 import type { Attempts } from '../jobs/attempts.ts';
 import type { UpdatedValues } from '../jobs/updated-values.ts';
 import { type Entry, isStandIn, isSuspect, type Job, type Lessee, type QueueMoment } from '../values.ts';

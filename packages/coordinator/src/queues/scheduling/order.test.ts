@@ -289,7 +289,7 @@ test('a promoted job passes the read and the unread backlog of its priority, als
     here.pass(1_000);
     promote(here, offset);
     failOver(here);
-    assert.deepEqual(here.queue.nextJobs(), [], 'nothing starts before its page is loaded');
+    assert.deepEqual(here.queue.schedule.next(), [], 'nothing starts before its page is loaded');
     assert.deepEqual(run(here), [urgent.offset, offset, 0, 1]);
   }
 });
@@ -315,7 +315,7 @@ test('in the order of adding, no job starts while an earlier one may be due on d
   const { offset } = here.add({ key: 'k' });
   here.timeMs += 6_000;
   here.queue.advance(here.moment);
-  assert.deepEqual(here.queue.nextJobs(), []);
+  assert.deepEqual(here.queue.schedule.next(), []);
   assert.deepEqual(run(here), [0, offset]);
 });
 

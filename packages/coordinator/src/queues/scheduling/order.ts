@@ -19,7 +19,7 @@
  * Different keys, and jobs without a key, compete by priority. Within a priority, promoted jobs start first, and the others in
  * the order of their turns.
  */
-import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
+import { jobPriorityLevelsMax } from '@fleetmq/shared';
 import { type Barrier, type Entry, hasError, isStandIn, type Job } from '../values.ts';
 import { Heap } from './heap.ts';
 

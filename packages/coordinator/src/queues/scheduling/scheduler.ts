@@ -6,8 +6,7 @@
  * stays at the front until it is finished or dead, even during its backoff. A job joins the list only when its initial delay has
  * ended.
  */
-import { assert } from '@fleetmq/shared';
-import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
+import { assert, jobPriorityLevelsMax } from '@fleetmq/shared';
 import { blockedListBytes, waitListBytes } from '../memory/memory.ts';
 import { type Barrier, type Entry, isSuspect, type Job, jobState, type Lease, shortKeyOf } from '../values.ts';
 import { Heap } from './heap.ts';
@@ -166,11 +165,6 @@ export class Scheduler {
     return (
       job !== front || blocked === undefined || [...blocked.timed.values(), ...blocked.untimed.values()].every(isLate)
     );
-  }
-
-  /** The name under which release 0.8.0 exported `canUnlist`. */
-  canLeaveLine(job: Entry): boolean {
-    return this.canUnlist(job);
   }
 
   /** Call this when a job is about to start, before you remove it. */

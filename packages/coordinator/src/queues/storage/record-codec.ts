@@ -16,7 +16,7 @@
  *     22                      from `backlog` upward      versions, and change records (change-codec.ts)
  *     23                                                 spilled IDs and losses
  */
-import { QueueCursorsField, QueueKeyField, QueuePageField } from '@fleetmq/gen/internal';
+import { QueueCursorsField, QueueKeyField, QueuePageField } from '@fleetmq/gen/fields';
 import {
   DomainError,
   readMessage,

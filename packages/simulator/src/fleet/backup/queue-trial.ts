@@ -10,8 +10,7 @@ import {
   type Queue,
   type RunningJob,
 } from '@fleetmq/client';
-import { type ClusterImage, MetadataImage } from '@fleetmq/metadata';
-import { jobChangesLevel } from '@fleetmq/metadata/internal';
+import { type ClusterImage, jobChangesLevel, MetadataImage } from '@fleetmq/metadata';
 import { assert, type Random } from '@fleetmq/shared';
 import { insist } from '../operations.ts';
 import { limitQueues } from '../queues/limits.ts';

@@ -3,7 +3,7 @@
  * its memory, which no run reaches. Only the decision to start a spill is changed.
  */
 import { QueueRunner } from '@fleetmq/broker/sim';
-import { QueueMemory } from '@fleetmq/coordinator/internal';
+import { QueueMemory } from '@fleetmq/coordinator';
 import { method, patchGetter, together } from '../../mutants/mutant.ts';
 import { type FleetWorld, queueName } from '../world.ts';
 

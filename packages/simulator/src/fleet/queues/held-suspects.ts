@@ -2,7 +2,7 @@
  * Checks that a process never holds two suspects at once, whichever queues they are from. It holds a suspect from the response that
  * leases it until it sends the last report, an extension is refused, or the lease may have run out.
  */
-import { suspectExpirations } from '@fleetmq/shared/internal';
+import { suspectExpirations } from '@fleetmq/shared';
 import type { FleetWorld } from '../world.ts';
 import type { JobLedger, TrackedLease } from './ledger.ts';
 

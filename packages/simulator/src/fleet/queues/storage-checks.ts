@@ -2,11 +2,19 @@
  * Checks two rules inside the coordinators, where clients cannot: which formats they write, and what was due at the instant of a
  * lease. Evicted jobs are decoded from a copy of the state log, so that the check does not depend on their stand-ins.
  */
-import { type Job, Queue, QueueCoordinator, type QueueMoment } from '@fleetmq/coordinator';
-import { cursorsSlot, foldPage, isSuspect, partNameOf, rankOf } from '@fleetmq/coordinator/internal';
+import {
+  cursorsSlot,
+  foldPage,
+  isSuspect,
+  type Job,
+  partNameOf,
+  Queue,
+  QueueCoordinator,
+  type QueueMoment,
+  rankOf,
+} from '@fleetmq/coordinator';
 import type { JobTable } from '@fleetmq/coordinator/sim';
-import { hasLevel } from '@fleetmq/metadata';
-import { jobChangesLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, jobChangesLevel } from '@fleetmq/metadata';
 import type { Reference } from '../../controllers/reference.ts';
 import { method, patch, together } from '../../mutants/mutant.ts';
 import type { FleetWorld } from '../world.ts';

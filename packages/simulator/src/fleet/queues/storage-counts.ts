@@ -1,14 +1,15 @@
 /** Counts what coordinators store, evict and load, which no client can see. It must never change what they do. */
-import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
 import {
   cursorsSlot,
   type JobResult,
   MemoryPool,
   type PoolMember,
   partNameOf,
+  Queue,
+  QueueCoordinator,
   ResultIndex,
   SpilledIds,
-} from '@fleetmq/coordinator/internal';
+} from '@fleetmq/coordinator';
 import { JobTable, Paging, Results } from '@fleetmq/coordinator/sim';
 import { method, patch, together } from '../../mutants/mutant.ts';
 import type { FleetWorld } from '../world.ts';

@@ -4,7 +4,7 @@
  * siblings, most workers serve them all by their prefix.
  */
 import { type Job, NonRetriableError, PostponeError, RetryLaterError } from '@fleetmq/client';
-import { suspectExpirations } from '@fleetmq/shared/internal';
+import { suspectExpirations } from '@fleetmq/shared';
 import type { SimProcess } from '../../process.ts';
 import { Lives } from '../clients/lives.ts';
 import { openObservedClient } from '../clients/open-client.ts';

@@ -1,6 +1,6 @@
 /** Looks at the brokers' files, bypassing the code under test. */
 import type { MemoryDisk } from '@fleetmq/log/testing';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { toLatin1 } from '@fleetmq/shared';
 import type { BrokerSeat } from '../broker-seat.ts';
 import { recordsOf } from '../checks/committed.ts';
 import { type Message, valuePattern } from './ledger.ts';

@@ -1,5 +1,5 @@
 /** Turns a fleet seed into one of the "rooms" scenario. */
-import { KeyIndex } from '@fleetmq/log/internal';
+import { KeyIndex } from '@fleetmq/log';
 import { seededRandom } from '@fleetmq/shared';
 import { method } from '../../mutants/mutant.ts';
 import { oneOf } from '../operations.ts';

@@ -2,8 +2,7 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { base64Decode } from '@bufbuild/protobuf/wire';
 import { InvitationSchema } from '@fleetmq/gen/controller/servers';
-import { supportedFeatures } from '@fleetmq/metadata';
-import { invitationPrefix, serverPortOffsets } from '@fleetmq/metadata/internal';
+import { invitationPrefix, serverPortOffsets, supportedFeatures } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, silentLogger } from '@fleetmq/shared';
 import { SimCluster } from '../../controllers/cluster.ts';
 import { Invariants } from '../../controllers/invariants.ts';

@@ -1,9 +1,8 @@
 /** Mutants of the rules that demote slow brokers, fence dead ones early and work around cut links. */
 import { IsrProposer } from '@fleetmq/broker/sim';
 import { Metadata } from '@fleetmq/client/sim';
-import { BrokerLinks } from '@fleetmq/controller/internal';
-import { Liveness, MinInsync, Slowness } from '@fleetmq/controller/sim';
-import { Reachability } from '@fleetmq/gateway/internal';
+import { BrokerLinks, Liveness, MinInsync, Slowness } from '@fleetmq/controller/sim';
+import { Reachability } from '@fleetmq/gateway/sim';
 import { trial } from '../../fleet/illness/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, together } from '../mutant.ts';

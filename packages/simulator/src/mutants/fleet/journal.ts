@@ -1,6 +1,6 @@
 /** Mutants of the brokers' journal: syncing, replay, checkpoints and revocation. */
 import { Backlog, decodeState, encodeState, journalFolder, statePath } from '@fleetmq/log/sim';
-import { GuardedFile } from '@fleetmq/shared/internal';
+import { GuardedFile } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { SimDisk } from '../../disk.ts';
 import type { FleetSeedPart } from '../../fleet/seed.ts';

@@ -1,6 +1,5 @@
 /** A set of offsets that is built in ascending order. Its size depends on the number of gaps, and not on that of the offsets. */
-import { assert } from '@fleetmq/shared';
-import { firstWhere } from '@fleetmq/shared/internal';
+import { assert, firstWhere } from '@fleetmq/shared';
 
 export class OffsetRuns {
   readonly #starts: number[] = [];

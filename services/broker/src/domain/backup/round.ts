@@ -11,7 +11,7 @@
  * This rule needs no controller, so the backup continues while the controllers are down.
  */
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
-import { isBackedUp } from '@fleetmq/metadata/internal';
+import { isBackedUp } from '@fleetmq/metadata';
 import { emptyPosition, keyOf, type Position } from './position.ts';
 
 export interface Watermark {

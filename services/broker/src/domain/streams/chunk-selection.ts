@@ -3,7 +3,7 @@
  * which is in a header. Workers of 0.8.0 did not write that header, so only the queue can say whose their chunks are.
  */
 import type { RecordView } from '@fleetmq/record';
-import { ownerKeyHeader, parseStreamKey, type StreamedJob, streamPrefixOf, toLatin1 } from '@fleetmq/shared/internal';
+import { ownerKeyHeader, parseStreamKey, type StreamedJob, streamPrefixOf, toLatin1 } from '@fleetmq/shared';
 import { type ErasureSelector, selectsByKey, selectsRecord, subjectOf } from '../erasure-selector.ts';
 
 type Selectable = Pick<RecordView, 'key' | 'headers'>;

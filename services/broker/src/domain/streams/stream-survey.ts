@@ -4,9 +4,8 @@
  *
  * At a limit, it keeps less detail and reports more than there may be, except that it forgets the oldest erased runs.
  */
-import type { RecordView } from '@fleetmq/record';
-import type { Erasure } from '@fleetmq/record/internal';
-import { parseStreamKey, type StreamedJob, streamPrefixOf, toLatin1 } from '@fleetmq/shared/internal';
+import type { Erasure, RecordView } from '@fleetmq/record';
+import { parseStreamKey, type StreamedJob, streamPrefixOf, toLatin1 } from '@fleetmq/shared';
 import { ownerKeyOf } from './chunk-selection.ts';
 
 interface Stray {

@@ -4,27 +4,35 @@
  */
 
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
-import { backupCoordinatorOf, backupHistoryLevel, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
-import { isBackedUp, removalLevel } from '@fleetmq/metadata/internal';
+import {
+  backupCoordinatorOf,
+  backupHistoryLevel,
+  backupLevel,
+  hasLevel,
+  isBackedUp,
+  removalLevel,
+  requireLevel,
+} from '@fleetmq/metadata';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
+  type BackupFacts,
   type Checksum,
   type Clock,
   type Disk,
   DomainError,
+  isBackupBehind,
   isDomainError,
   type Logger,
   type Offset,
   type Random,
+  SupervisedTask,
   type Timers,
   type TopicId,
 } from '@fleetmq/shared';
-import { type BackupFacts, isBackupBehind, SupervisedTask } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../../config.ts';
 import type { ClaimState } from '../../domain/backup/claims.ts';
 import type { PartitionRef } from '../../domain/backup/position.ts';
-import { rewritePeriodMs } from '../../domain/backup/rewrite.ts';
 import { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Groups } from '../coordinators/groups.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
@@ -70,20 +78,12 @@ export interface BackupPorts {
   readonly onLastUploadFailed?: (() => void) | undefined;
 }
 
-/** The settings added after release 0.3.0. They are optional, because callers written for that release omit them. */
-type LaterSetting = 'restore-on-start' | 'start-empty' | 'lease-ms' | 'shutdown-ms' | 'erasure-deadline-ms';
-
 export interface BackupOptions extends BackupPorts {
-  /** How often a log's chunks are rewritten. Default: as without `backup.erasure-deadline-ms`. */
-  readonly passPeriodMs?: RewriterOptions['periodMs'];
-  readonly config: Pick<BrokerConfig, 'node'> & {
-    readonly backup: Omit<BrokerConfig['backup'], LaterSetting> & Partial<BrokerConfig['backup']>;
-  };
-  /**
-   * The data directory. Without it, the plans of restores go to the store, and a start from older disks may go
-   * unnoticed.
-   */
-  readonly disk?: Disk | undefined;
+  /** How often a log's chunks are rewritten. */
+  readonly passPeriodMs: RewriterOptions['periodMs'];
+  readonly config: Pick<BrokerConfig, 'node' | 'backup'>;
+  /** The data directory. */
+  readonly disk: Disk;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
   readonly transportAt: ConstructorParameters<typeof BrokerCalls>[1];
@@ -91,8 +91,7 @@ export interface BackupOptions extends BackupPorts {
   readonly groups: Groups;
   readonly queues: Queues;
   readonly headroom: DiskHeadroom;
-  /** Returns the broker's tiered storage. Without it, all restored records stay on the disks. */
-  readonly tiering?: (() => BackupTiering) | undefined;
+  readonly tiering: () => BackupTiering;
   readonly registry: MetricsRegistry;
   readonly checksum: Checksum;
   readonly clock: Clock;
@@ -119,18 +118,6 @@ const markTimeoutMs = 3_000;
  * time produces no complete point.
  */
 const uploadBudgetMs = 60_000;
-/** The time limit of the last upload if `backup.shutdown-ms` is absent. Release 0.3.0 always used this limit. */
-const fallbackShutdownMs = 5_000;
-
-const noTiering: BackupTiering = {
-  tick: () => undefined,
-  catchUp: async () => undefined,
-  borrow: () => Promise.reject(new DomainError('INVALID_CONFIG', 'this broker does not run tiered storage')),
-  async deleteBefore(replica, offset) {
-    await replica.openLog().advanceStartOffset(offset as Offset);
-    replica.onLogStartMoved();
-  },
-};
 
 export class Backup implements AsyncDisposable {
   readonly coordinator: BackupCoordinator;
@@ -201,7 +188,7 @@ export class Backup implements AsyncDisposable {
       limits,
       rewriter: new Rewriter({
         ...shared,
-        periodMs: options.passPeriodMs ?? (() => rewritePeriodMs(backup['retention-ms'])),
+        periodMs: options.passPeriodMs,
         isEnabled: () => hasLevel(options.watch.image.cluster.features, removalLevel),
       }),
       budgetMs: uploadBudgetMs,
@@ -330,7 +317,7 @@ export class Backup implements AsyncDisposable {
       ...this.#options,
       backup: this,
       lease,
-      mayStartEmpty: backup['start-empty'] ?? false,
+      mayStartEmpty: backup['start-empty'],
       ...mode,
       signal,
     }).catch(async (error: unknown) => {
@@ -563,8 +550,7 @@ function sharedOptions(options: BackupOptions, archive: () => Archive, signal: A
     sourceName: backup['restore-url'] ?? '',
     intervalMs: backup['interval-ms'],
     retentionMs: backup['retention-ms'],
-    shutdownMs: backup['shutdown-ms'] ?? fallbackShutdownMs,
-    tiering: options.tiering ?? (() => noTiering),
+    shutdownMs: backup['shutdown-ms'],
   };
 }
 

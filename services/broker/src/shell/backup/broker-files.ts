@@ -6,8 +6,7 @@
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { type PlannedTopic, RestorePlanSchema, RestoreRecordSchema } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
-import { backupHistoryLevel, hasLevel } from '@fleetmq/metadata';
-import { removalLevel } from '@fleetmq/metadata/internal';
+import { backupHistoryLevel, hasLevel, removalLevel } from '@fleetmq/metadata';
 import {
   apiVersion,
   type BrokerId,
@@ -28,10 +27,8 @@ import { withAllSkips } from './restoring/record-merge.ts';
 
 export interface BrokerFilesOptions {
   readonly localId: number;
-  /**
-   * The data directory. Without it, the backup works as it does below `metadata.version` 14, which has no such files.
-   */
-  readonly disk?: Disk | undefined;
+  /** The data directory. */
+  readonly disk: Disk;
   readonly brokers: BrokerCalls;
   readonly checksum: Checksum;
   readonly logger: Logger;
@@ -53,13 +50,9 @@ export class BrokerFiles {
     this.#options = options;
   }
 
-  /**
-   * Whether this broker has a disk and the cluster's `metadata.version` is high enough. Callers check it before they
-   * write.
-   */
+  /** Whether the cluster's `metadata.version` is high enough. Callers check it before they write. */
   get isSupported(): boolean {
-    const { disk, brokers } = this.#options;
-    return disk !== undefined && hasLevel(brokers.image.cluster.features, backupHistoryLevel);
+    return hasLevel(this.#options.brokers.image.cluster.features, backupHistoryLevel);
   }
 
   /**
@@ -97,7 +90,7 @@ export class BrokerFiles {
   }
 
   async readLocal<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema> | undefined> {
-    return this.#open(schema, name, await this.#options.disk?.readFile(pathOf(name)))[0];
+    return this.#open(schema, name, await this.#options.disk.readFile(pathOf(name)))[0];
   }
 
   /**
@@ -105,7 +98,7 @@ export class BrokerFiles {
    */
   async readAll<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema>[]> {
     if (!this.isSupported) return [];
-    const local = this.#options.disk?.readFile(pathOf(name));
+    const local = this.#options.disk.readFile(pathOf(name));
     const copies = await Promise.all([local, ...this.#peers().map((brokerId) => this.#fetch(brokerId, name))]);
     return copies.flatMap((bytes) => this.#open(schema, name, bytes));
   }
@@ -120,7 +113,7 @@ export class BrokerFiles {
   }
 
   async readPart(name: string, firstByte: number): Promise<{ part: Uint8Array; size: number }> {
-    const bytes = (await this.#options.disk?.readFile(pathOf(name))) ?? new Uint8Array();
+    const bytes = (await this.#options.disk.readFile(pathOf(name))) ?? new Uint8Array();
     return { part: bytes.subarray(firstByte, firstByte + partBytes), size: bytes.length };
   }
 
@@ -131,7 +124,7 @@ export class BrokerFiles {
   /** Deletes the plans that have expired, because one of an earlier release can hold the errors, saved values and results of jobs. */
   async expirePlans(nowMs: number): Promise<void> {
     const { disk, brokers } = this.#options;
-    if (disk === undefined || !hasLevel(brokers.image.cluster.features, removalLevel)) return;
+    if (!hasLevel(brokers.image.cluster.features, removalLevel)) return;
     await this.#writes.run(() => this.#prune(disk, nowMs));
   }
 
@@ -139,7 +132,7 @@ export class BrokerFiles {
   async plansWithStateOf(queue: string): Promise<SetAside[]> {
     const { disk, retentionMs } = this.#options;
     const found: SetAside[] = [];
-    for (const name of (await disk?.list(directory)) ?? []) {
+    for (const name of await disk.list(directory)) {
       const plannedMs = name.endsWith('.plan') ? timeOfRestore(restoreIdOf(name)) : undefined;
       if (plannedMs === undefined) continue;
       const plan = await this.readLocal(RestorePlanSchema, name);
@@ -190,7 +183,6 @@ export class BrokerFiles {
   #save(name: string, bytes: Uint8Array): Promise<void> {
     const { disk } = this.#options;
     return this.#writes.run(async () => {
-      if (disk === undefined) throw new DomainError('INVALID_CONFIG', `the backup has no disk for ${pathOf(name)}`);
       await disk.makeFolder(directory);
       if (name.endsWith('.plan')) await this.#prune(disk, timeOfRestore(restoreIdOf(name)) ?? 0);
       const merged = name.endsWith('.record') ? await this.#mergeRecord(name, bytes) : bytes;

@@ -5,8 +5,7 @@
  */
 
 import { backupCoordinatorOf } from '@fleetmq/metadata';
-import { DomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
-import { LimitExceeded, SupervisedTask } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded, pause, type Random, SupervisedTask, whenAborted } from '@fleetmq/shared';
 import type { Hold } from '../../domain/backup/holds.ts';
 import type { Change } from '../../domain/backup/round-failures.ts';
 import type { Demand } from '../../domain/backup/round-state.ts';

@@ -22,10 +22,11 @@ import {
   DomainError,
   isDomainError,
   type Logger,
+  SupervisedTask,
   type Timers,
   toSafeInteger,
+  Waiters,
 } from '@fleetmq/shared';
-import { SupervisedTask, Waiters } from '@fleetmq/shared/internal';
 import { LongList } from '../../domain/long-list.ts';
 import { assertOk } from '../assert-ok.ts';
 import type { FailedLog } from '../partitions/partitions.ts';

@@ -7,8 +7,7 @@
  * pinged until it does or is fenced.
  */
 import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
-import { type BrokerId, type Clock, isDomainError } from '@fleetmq/shared';
-import { peerClock } from '@fleetmq/shared/internal';
+import { type BrokerId, type Clock, isDomainError, peerClock } from '@fleetmq/shared';
 
 export interface PeerProbesOptions {
   readonly localId: number;

@@ -3,8 +3,8 @@
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { HealthState } from '@fleetmq/rpc';
+import type { Conditions } from '@fleetmq/shared';
 import { type BrokerId, whenAborted } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
 import type { Readiness } from '@fleetmq/shared/node';
 import { isCatchingUp } from '../../domain/rejoin.ts';
 import type { NodeListener } from '../node.ts';

@@ -4,8 +4,15 @@
  */
 
 import type { MetadataImage } from '@fleetmq/metadata';
-import { type BrokerId, type Clock, isDomainError, silentLogger, type Timer, type Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import {
+  type BrokerId,
+  type Clock,
+  isDomainError,
+  SupervisedTask,
+  silentLogger,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
 import type { TimedDisk } from '../partitions/timed-disk.ts';
 import type { PeerProbes } from './peer-probes.ts';
 

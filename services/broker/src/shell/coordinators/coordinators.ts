@@ -4,7 +4,7 @@
  * after a leader change loads the partition, and later calls wait for it.
  */
 import type { CallMoment } from '@fleetmq/coordinator';
-import { assertCoordinatedId } from '@fleetmq/coordinator/internal';
+import { assertCoordinatedId } from '@fleetmq/coordinator';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   apiVersion,
@@ -12,10 +12,10 @@ import {
   hasLevel,
   type ListenerName,
   levelOf,
+  longIdsLevel,
   type MetadataImage,
   partitionOfId,
 } from '@fleetmq/metadata';
-import { longIdsLevel } from '@fleetmq/metadata/internal';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
   type Checksum,
@@ -25,9 +25,9 @@ import {
   type Logger,
   type Random,
   randomId,
+  runningMs,
   type Timers,
 } from '@fleetmq/shared';
-import { runningMs } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { Alarm } from '../alarm.ts';
 import type { Partitions } from '../partitions/partitions.ts';

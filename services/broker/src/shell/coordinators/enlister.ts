@@ -10,8 +10,7 @@
 import type { EnlistedPartition, EnlistRequest, TransactionCaller } from '@fleetmq/coordinator';
 import { partitionOfId, type TopicImage, transactionsTopic } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, isDomainError, LimitExceeded } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Replica } from '../partitions/replica.ts';

@@ -5,8 +5,8 @@ import {
   GroupCoordinator,
   type GroupLimits,
   type GroupRecord,
+  isIdleGroupRecord,
 } from '@fleetmq/coordinator';
-import { isIdleGroupRecord } from '@fleetmq/coordinator/internal';
 import { groupsTopic } from '@fleetmq/metadata';
 import type { Barriers } from './barriers.ts';
 import type { CoordinatorHost } from './coordinator-host.ts';

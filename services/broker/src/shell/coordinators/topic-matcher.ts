@@ -10,7 +10,7 @@ import { assertNativePattern, type Group, kafkaPatternLimits, TopicPatterns } fr
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
 import { type Authorizer, decodeSubject, encodeSubject, type Rights } from '@fleetmq/security';
 import type { Timers } from '@fleetmq/shared';
-import { nextSlice } from '@fleetmq/shared/internal';
+import { nextSlice } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 
 export interface TopicMatcherOptions {

@@ -2,8 +2,13 @@
  * The transaction calls between brokers. A broker calls itself directly instead of over the network, because every
  * round trip adds to the producer's latency.
  */
-import type { EnlistedPartition, EnlistRequest, TransactionCaller, TransactionEnd } from '@fleetmq/coordinator';
-import type { NamingCaller } from '@fleetmq/coordinator/internal';
+import type {
+  EnlistedPartition,
+  EnlistRequest,
+  NamingCaller,
+  TransactionCaller,
+  TransactionEnd,
+} from '@fleetmq/coordinator';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
 import { apiVersion } from '@fleetmq/metadata';
 import type { BrokerId, ErrorName } from '@fleetmq/shared';

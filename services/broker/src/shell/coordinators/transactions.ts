@@ -8,7 +8,9 @@ import {
   type EndRequest,
   type EnlistRequest,
   encodeTransactionRecord,
+  findNamedTransaction,
   type InitRequest,
+  type NamingCaller,
   type NextIdentity,
   type ProducerIdentity,
   type Resolved,
@@ -19,7 +21,6 @@ import {
   type TransactionLimits,
   type TransactionRecord,
 } from '@fleetmq/coordinator';
-import { findNamedTransaction, type NamingCaller } from '@fleetmq/coordinator/internal';
 import { type ListenerName, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
 import { type DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';

@@ -1,7 +1,6 @@
 /** Collects what this broker knows about erased data on its own disk. It reads no record. */
 import type { PartitionLog } from '@fleetmq/log';
-import { hasLevel, type MetadataImage } from '@fleetmq/metadata';
-import { trimmedRecordsLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, type MetadataImage, trimmedRecordsLevel } from '@fleetmq/metadata';
 import type { TopicId } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import type { DiskEvidence, ReplicaEvidence, TrimmedSegment } from '../../domain/erasure-status/disk-holders.ts';

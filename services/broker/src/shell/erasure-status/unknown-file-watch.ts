@@ -4,7 +4,7 @@
  */
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { Clock, Logger, Timers } from '@fleetmq/shared';
-import { type Conditions, type Finding, receiptsTopic, SupervisedTask } from '@fleetmq/shared/internal';
+import { type Conditions, type Finding, receiptsTopic, SupervisedTask } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import { isTracked } from '../../domain/erasure-status/disk-holders.ts';
 import { listOf } from '../../domain/erasure-status/holder.ts';

@@ -1,6 +1,5 @@
 /** Finds out whether a versioned bucket may have erased data in the objects that expiry has deleted, and how they are locked. */
-import { DomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { DomainError, mapConcurrently } from '@fleetmq/shared';
 import { History } from '../../domain/backup/history.ts';
 import { formatPoint, type PointName, parseChunk, parsePoint, parseStamp } from '../../domain/backup/names.ts';
 import type { BucketSurvey } from '../../domain/erasure-status/bucket-survey.ts';

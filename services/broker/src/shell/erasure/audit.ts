@@ -1,6 +1,6 @@
 /** Writes the audit lines of erasures, also in open mode. They never have a key or a value, because a key can be a name. */
 import type { ErasureSelector } from '@fleetmq/gen/common/types';
-import { auditSourceOf, type CallValues } from '@fleetmq/security/gate/internal';
+import { auditSourceOf, type CallValues } from '@fleetmq/security/gate';
 import type { Logger } from '@fleetmq/shared';
 
 interface ErasureCall {

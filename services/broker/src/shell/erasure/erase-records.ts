@@ -5,8 +5,7 @@
 import type { PartitionLog } from '@fleetmq/log';
 import { attribute, type BatchHeader, FrameCursor, openBatchInBackground, viewRecords } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { DomainError, toOffset } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { DomainError, toLatin1, toOffset } from '@fleetmq/shared';
 import { type ErasureSelector, selectsRecord } from '../../domain/erasure-selector.ts';
 import { pendingErasures } from '../fetch/erased-records.ts';
 import { type ErasingContext, ErasingLeader, type ErasingParams, only } from './erasing-leader.ts';

@@ -5,12 +5,11 @@
  * The caller holds the search's position, so any call can be repeated, also at another leader. It never erases a record past
  * the end that the search began with.
  */
-import { DamagedRangeError, openFrame } from '@fleetmq/log/internal';
-import { type BatchHeader, FrameCursor, type RecordView } from '@fleetmq/record';
+import { DamagedRangeError, openFrame } from '@fleetmq/log';
+import { type BatchHeader, type Erasure, eachRecordOf, FrameCursor, type RecordView } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { type Erasure, eachRecordOf } from '@fleetmq/record/internal';
 import type { Timers } from '@fleetmq/shared';
-import { inSlices, nextSlice, StepMeter, toLatin1 } from '@fleetmq/shared/internal';
+import { inSlices, nextSlice, StepMeter, toLatin1 } from '@fleetmq/shared';
 import type { Selected } from '../../domain/streams/chunk-selection.ts';
 import { scanLog } from '../store/runs.ts';
 import { type ErasingContext, ErasingLeader, type ErasingParams, type Offsets, only } from './erasing-leader.ts';

@@ -2,8 +2,8 @@
 import type { PartitionLog } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
+import type { Erasure } from '@fleetmq/record';
 import { attribute, type BatchHeader } from '@fleetmq/record';
-import type { Erasure } from '@fleetmq/record/internal';
 import { DomainError, isDomainError, isReplaced, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
 import { assertServable } from '../../domain/fetch.ts';
 import { EndCheck } from '../fetch/end-check.ts';

@@ -3,9 +3,9 @@
  * remain to be erased. Unlike the readers' markers, they leave out the search's own, so a retried call has the same count. A marker
  * that is missing here only makes the search count and erase its record again.
  */
-import { MarkerSet } from '@fleetmq/log/internal';
+import { MarkerSet } from '@fleetmq/log';
 import type { FrameCursor } from '@fleetmq/record';
-import { erasureAt } from '@fleetmq/record/internal';
+import { erasureAt } from '@fleetmq/record';
 import type { Timer, Timers } from '@fleetmq/shared';
 import type { ErasingLeader } from './erasing-leader.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codecsOf } from '@fleetmq/record';
 import { nodeCodecs, zstdByZlib } from '@fleetmq/record/codecs/node';
-import { isTestedNode } from '@fleetmq/rpc/internal';
+import { isTestedNode } from '@fleetmq/rpc';
 import { DecompressionScratch } from './decompression-scratch.ts';
 
 test('large outputs and the input are freed, and small outputs are left alone', () => {

@@ -1,6 +1,6 @@
 /** Frees decompressed bytes as soon as a job is done with them, instead of at the next garbage collection. */
 import { type Codecs, codecsOf } from '@fleetmq/record';
-import { isTestedNode } from '@fleetmq/rpc/internal';
+import { isTestedNode } from '@fleetmq/rpc';
 
 export class DecompressionScratch {
   /** What these decompress is valid until the next `free`. */

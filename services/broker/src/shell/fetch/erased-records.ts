@@ -3,10 +3,9 @@
  * that the log will have then. Replication and the backup need the stored bytes, and must not come through here.
  */
 import type { PartitionLog, ReadAnswer } from '@fleetmq/log';
-import { type FrameMeans, type MarkerSet, openFrame, thinFrame } from '@fleetmq/log/internal';
+import { type FrameMeans, type MarkerSet, openFrame, thinFrame } from '@fleetmq/log';
 import { FrameCursor } from '@fleetmq/record';
-import { concatBytes, isDomainError } from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { concatBytes, isDomainError, nextSlice, StepMeter } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';
 
 type Pending = NonNullable<PartitionLog['erasures']>['pending'];

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { Rights } from '@fleetmq/security';
 import type { TopicId } from '@fleetmq/shared';
-import { MessageBudget } from '@fleetmq/shared/internal';
+import { MessageBudget } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { HandClock } from '@fleetmq/shared/testing';
 import { Fetcher, type FetcherOptions } from './fetcher.ts';

@@ -9,23 +9,26 @@
 
 import type { EndedTransaction, ReadAnswer, ReadRequest } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
+import { ordinaryBytesMax } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import type { Rights } from '@fleetmq/security';
-import { isScoped } from '@fleetmq/security/internal';
+import { isScoped } from '@fleetmq/security';
 import {
   assertSameTopic,
   type Checksum,
+  type Claim,
   type Clock,
   DomainError,
   isDomainError,
+  LimitExceeded,
+  type LimitLog,
+  type MessageBudget,
   type Offset,
   Semaphore,
   type Timers,
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { type Claim, LimitExceeded, type LimitLog, type MessageBudget } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { hideAborted } from '../../domain/committed.ts';
 import {

@@ -9,9 +9,16 @@
 
 import type { Worker } from 'node:worker_threads';
 import { type CompressedRecords, type InflationLimits, UnreadableFrameError } from '@fleetmq/record';
-import { CountedLease, DomainError, type ErrorName, type Lease, type Logger, Semaphore } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
-import { startThread } from '@fleetmq/shared/runtime/internal';
+import {
+  CountedLease,
+  DomainError,
+  type ErrorName,
+  type Lease,
+  LimitExceeded,
+  type Logger,
+  Semaphore,
+} from '@fleetmq/shared';
+import { startThread } from '@fleetmq/shared/node';
 
 export type InflationJob =
   | ({ readonly kind: 'verify' } & CompressedRecords)

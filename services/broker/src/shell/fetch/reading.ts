@@ -7,18 +7,19 @@ import { type CursorEntry, decodeCursor, encodeCursor, type ListenerName, type M
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
+import type { Claim } from '@fleetmq/shared';
 import {
   assertSameTopic,
   type Checksum,
   type Clock,
   DomainError,
   isDomainError,
+  type Relay,
+  relaying,
   type Timers,
   type TopicId,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import type { Claim } from '@fleetmq/shared/internal';
-import { type Relay, relaying } from '@fleetmq/shared/internal';
 import { readsCommitted } from '../../domain/committed.ts';
 import { assertPartitionCount, boundFetch, type FetchBounds } from '../../domain/fetch.ts';
 import { locateTopic } from '../../domain/topics.ts';

@@ -8,7 +8,7 @@
  */
 
 import type { TopicId, TopicPartitionName } from '@fleetmq/shared';
-import { BusyMap, BusySet } from '@fleetmq/shared/internal';
+import { BusyMap, BusySet } from '@fleetmq/shared';
 import type { FetchPartitionParams, PartitionAnswer } from '../../wire/fetch.ts';
 import { Wakeup } from '../wakeup.ts';
 import { type Fetcher, hasMore, type ReadPass } from './fetcher.ts';

@@ -15,6 +15,7 @@
  */
 import { CursorEncoder, type CursorEntry, encodeCursor } from '@fleetmq/metadata';
 import type { RawMessage } from '@fleetmq/rpc';
+import type { Claim } from '@fleetmq/shared';
 import {
   type Checksum,
   type Clock,
@@ -24,7 +25,6 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import type { Claim } from '@fleetmq/shared/internal';
 import { type FetchPartitionParams, fetchMessage, type PartitionAnswer } from '../../wire/fetch.ts';
 import { Alarm } from '../alarm.ts';
 import type { Wakeup } from '../wakeup.ts';

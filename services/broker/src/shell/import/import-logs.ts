@@ -1,10 +1,16 @@
 /** The steps on a leader's log that an import needs both before and after its topics have opened. */
 import type { MetadataImage } from '@fleetmq/metadata';
-import { FrameCursor } from '@fleetmq/record';
+import { type CheckedImport, checkImportedBatch, DigestBuilder, FrameCursor, isSameDigest } from '@fleetmq/record';
 import { nodeCodecs as codecs } from '@fleetmq/record/codecs/node';
-import { type CheckedImport, checkImportedBatch, DigestBuilder, isSameDigest } from '@fleetmq/record/internal';
-import { assert, type Checksum, type Clock, DomainError, type Offset, type TopicPartitionName } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import {
+  assert,
+  type Checksum,
+  type Clock,
+  DomainError,
+  LimitExceeded,
+  type Offset,
+  type TopicPartitionName,
+} from '@fleetmq/shared';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import { type ImportRange, importFrames, type requireImportTopic } from '../../domain/import.ts';
 import type { LeaderState } from '../../domain/leader.ts';

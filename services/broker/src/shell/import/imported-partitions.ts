@@ -4,9 +4,8 @@
  * Invariants: an append and the check that its import still keeps the topic closed happen in one step. A digest is read from
  * the log, and only below the high watermark. Compaction never reaches the tail, which a resumed import compares.
  */
-import { nextValidFrame, openBatchInBackground } from '@fleetmq/record';
+import { type Digest, DigestBuilder, digestStoredBatch, nextValidFrame, openBatchInBackground } from '@fleetmq/record';
 import { nodeCodecs as codecs } from '@fleetmq/record/codecs/node';
-import { type Digest, DigestBuilder, digestStoredBatch } from '@fleetmq/record/internal';
 import { DomainError } from '@fleetmq/shared';
 import { checkImportRange, type ImportRange, needsAppend, requireImportTopic } from '../../domain/import.ts';
 import { extentOf } from '../fetch/whole-log.ts';

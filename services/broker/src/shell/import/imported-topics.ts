@@ -1,14 +1,16 @@
 /** Creates, lists and opens the topics of imports, through the controllers' calls for restores. Any broker can do this. */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { compareText, hasLevel, isInternalTopic } from '@fleetmq/metadata';
 import {
+  compareText,
   formatImportMark,
+  hasLevel,
   type ImportPosition,
   importIdOf,
   importPositionsLevel,
   importPositionToProto,
+  isInternalTopic,
   parseImportMark,
-} from '@fleetmq/metadata/internal';
+} from '@fleetmq/metadata';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import { apiVersion, DomainError } from '@fleetmq/shared';
 

@@ -1,5 +1,5 @@
 /** The time and the response size that the lookups of one call share. */
-import type { FoundRecord, LookupBudget } from '@fleetmq/log/internal';
+import type { FoundRecord, LookupBudget } from '@fleetmq/log';
 import type { Clock, Semaphore, Timers } from '@fleetmq/shared';
 
 export interface CallBudgetOptions {

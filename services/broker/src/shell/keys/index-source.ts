@@ -1,6 +1,5 @@
 /** Lets a replica's key index read its log as a READ_COMMITTED fetch does, on the leader and on followers. */
-import type { PartitionLog } from '@fleetmq/log';
-import type { IndexSource } from '@fleetmq/log/internal';
+import type { IndexSource, PartitionLog } from '@fleetmq/log';
 import type { Clock, Offset } from '@fleetmq/shared';
 import { readWhole } from '../fetch/whole-log.ts';
 import type { Replica } from '../partitions/replica.ts';

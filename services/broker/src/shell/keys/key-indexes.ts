@@ -3,10 +3,19 @@
  * first lookup, and followers learn of that from the leader's messages. While the indexed logs grow quickly, the work
  * takes a small share of the time and falls behind. A lookup indexes what it needs itself.
  */
-import { hasKeyIndex, KeyIndex, KeyIndexResources } from '@fleetmq/log/internal';
+import { hasKeyIndex, KeyIndex, KeyIndexResources } from '@fleetmq/log';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { type Checksum, type Disk, isDomainError, pause, type Timer, type Timers } from '@fleetmq/shared';
-import { type MemoryBudget, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import {
+  type Checksum,
+  type Disk,
+  isDomainError,
+  type MemoryBudget,
+  pause,
+  SupervisedTask,
+  type Supervision,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
 import type { Counter } from '@fleetmq/shared/node';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { DiskHeadroom } from '../disk-headroom.ts';

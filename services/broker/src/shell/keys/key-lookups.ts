@@ -2,12 +2,19 @@
  * Serves lookups by key on the leader, with the checks and errors of a READ_COMMITTED fetch. The ranges of a call are
  * searched in order, until its response is full or its time is over.
  */
-import { type LookupResult, lookUp } from '@fleetmq/log/internal';
+import { type LookupResult, lookUp } from '@fleetmq/log';
 import type { MetadataImage } from '@fleetmq/metadata';
-import { UnreadableFrameError } from '@fleetmq/record';
-import { ordinaryBytesMax } from '@fleetmq/record/internal';
-import { type Clock, DomainError, isDomainError, Semaphore, type Timers, type TopicId } from '@fleetmq/shared';
-import { type LimitLog, nextSlice } from '@fleetmq/shared/internal';
+import { ordinaryBytesMax, UnreadableFrameError } from '@fleetmq/record';
+import {
+  type Clock,
+  DomainError,
+  isDomainError,
+  type LimitLog,
+  nextSlice,
+  Semaphore,
+  type Timers,
+  type TopicId,
+} from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { assertServable, BehindEnd, readableFrom } from '../../domain/fetch.ts';
 import type { Continuation, KeyLookup, RangeRequest, RangeResult } from '../../wire/keys.ts';

@@ -7,8 +7,16 @@
 
 import type { CompactionReport, CompactionRequest, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
-import { isDomainError, type Offset, pause, type Timers } from '@fleetmq/shared';
-import { type Conditions, type Finding, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import {
+  type Conditions,
+  type Finding,
+  isDomainError,
+  type Offset,
+  pause,
+  SupervisedTask,
+  type Supervision,
+  type Timers,
+} from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { JournalRemains } from '../partitions/journal-remains.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UnfinishedRuns } from '@fleetmq/coordinator/internal';
+import { UnfinishedRuns } from '@fleetmq/coordinator';
 import { JobRemoval } from './job-removal.ts';
 
 const lagMs = 800;

@@ -4,7 +4,7 @@
  */
 import { countExpired, type PartitionLog } from '@fleetmq/log';
 import type { Offset, Timers } from '@fleetmq/shared';
-import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { SupervisedTask, type Supervision } from '@fleetmq/shared';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { type LogAge, LogAges, type RemovableEnd } from './log-ages.ts';

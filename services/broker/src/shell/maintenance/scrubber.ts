@@ -3,9 +3,15 @@
  * while another replica still has the correct data. A corrupt replica is rebuilt from another one, and corruption in
  * the last copy is reported. One read of at most `pieceBytes` is in flight at a time.
  */
-import { DamagedRangeError } from '@fleetmq/log/internal';
-import { isDomainError, type Offset, type Random, type Timers } from '@fleetmq/shared';
-import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { DamagedRangeError } from '@fleetmq/log';
+import {
+  isDomainError,
+  type Offset,
+  type Random,
+  SupervisedTask,
+  type Supervision,
+  type Timers,
+} from '@fleetmq/shared';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 

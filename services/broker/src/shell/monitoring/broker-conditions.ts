@@ -1,22 +1,23 @@
 /** What is wrong with this broker and with what it leads or coordinates. Each function only reads the state in memory. */
 
-import type { Damage } from '@fleetmq/log/internal';
-import { backupCoordinatorOf } from '@fleetmq/metadata';
-import { importIdOf } from '@fleetmq/metadata/internal';
+import type { Damage } from '@fleetmq/log';
+import { backupCoordinatorOf, importIdOf } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import {
   backupHealthOf,
+  type Clock,
   type Conditions,
   causedBy,
   clientSkew,
   countOf,
   type Finding,
+  formatTopicPartition,
   nearCapacity,
   type Shortage,
   type StorageGuard,
   shortageOf,
-} from '@fleetmq/shared/internal';
+  type TopicId,
+} from '@fleetmq/shared';
 import {
   backupFindings,
   deletionPaused,
@@ -24,7 +25,7 @@ import {
   logFailed,
   recentFileShortage,
   tieringFailing,
-} from '@fleetmq/shared/runtime/internal';
+} from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../../config.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
 import type { Core } from '../core-types.ts';

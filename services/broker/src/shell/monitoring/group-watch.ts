@@ -4,8 +4,17 @@
  */
 import type { Group, GroupCoordinator, OffsetAnswer } from '@fleetmq/coordinator';
 import { effectiveTopicConfig, type MetadataImage } from '@fleetmq/metadata';
-import { type Clock, formatTopicPartition, type Logger, loadGroupPrefix, type Timers } from '@fleetmq/shared';
-import { type Conditions, type Finding, runningMs, SupervisedTask } from '@fleetmq/shared/internal';
+import {
+  type Clock,
+  type Conditions,
+  type Finding,
+  formatTopicPartition,
+  type Logger,
+  loadGroupPrefix,
+  runningMs,
+  SupervisedTask,
+  type Timers,
+} from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import { advanceTrack, groupFindings, type Observation, type Reading } from '../../domain/group-health.ts';
 import { measureLag, type PartitionLag } from '../coordinators/group-lag.ts';

@@ -3,7 +3,7 @@
  * else notices them. An attempt is timed from the first look at it, and so again after a failover.
  */
 import type { Clock } from '@fleetmq/shared';
-import { countOf, type Finding, runningMs } from '@fleetmq/shared/internal';
+import { countOf, type Finding, runningMs } from '@fleetmq/shared';
 import type { QueueRunner } from '../queues/queue-runner.ts';
 
 interface Sighting {

@@ -1,7 +1,7 @@
 /** The unfinished transactions that this broker coordinates, each of which holds back READ_COMMITTED consumers. */
 import type { TransactionalProducer } from '@fleetmq/coordinator';
 import type { Clock } from '@fleetmq/shared';
-import { runningMs } from '@fleetmq/shared/internal';
+import { runningMs } from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { Transactions } from '../coordinators/transactions.ts';
 

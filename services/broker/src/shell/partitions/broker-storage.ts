@@ -1,7 +1,7 @@
 /** Decides which of a broker's files are guarded against deletion, and what the broker does when one is beyond restoring. */
 import type { Journal } from '@fleetmq/log';
+import type { FileRole, StorageGuard } from '@fleetmq/shared';
 import { isDomainError, whenAborted } from '@fleetmq/shared';
-import type { FileRole, StorageGuard } from '@fleetmq/shared/internal';
 import { logAt } from './log-folders.ts';
 import type { Partitions } from './partitions.ts';
 

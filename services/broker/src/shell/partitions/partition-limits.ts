@@ -1,7 +1,6 @@
 /** The limits on a broker's partitions, with their defaults. */
 import type { LogConfig } from '@fleetmq/log';
-import { type FeatureLevels, hasLevel } from '@fleetmq/metadata';
-import { manyProducersLevel } from '@fleetmq/metadata/internal';
+import { type FeatureLevels, hasLevel, manyProducersLevel } from '@fleetmq/metadata';
 
 export interface PartitionLimits {
   /** The limit on replicas, besides internal ones. New logs beyond it are reported as failed. Default 4,000. */

@@ -6,6 +6,7 @@
 import { type LogConfig, OpenSegments, openLog, type PartitionLog, TailMemory } from '@fleetmq/log';
 import type { MetadataImage, TopicConfig } from '@fleetmq/metadata';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import type { StorageGuard } from '@fleetmq/shared';
 import {
   type BufferPool,
   type Checksum,
@@ -18,7 +19,6 @@ import {
   type Timers,
   type TopicId,
 } from '@fleetmq/shared';
-import type { StorageGuard } from '@fleetmq/shared/internal';
 import { mayLead } from '../../domain/topics.ts';
 import { folderOf, type LogFolders } from './log-folders.ts';
 import { deduplicationLimits, type PartitionLimits } from './partition-limits.ts';

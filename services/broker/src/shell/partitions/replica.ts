@@ -7,17 +7,20 @@
  * or its deadline; an error after the append never claims that nothing was written (P5).
  */
 
-import type { UnfinishedRuns } from '@fleetmq/coordinator/internal';
+import type { UnfinishedRuns } from '@fleetmq/coordinator';
 import type { PartitionLog } from '@fleetmq/log';
-import { DamagedRangeError } from '@fleetmq/log/internal';
+import { DamagedRangeError } from '@fleetmq/log';
 import {
+  holdsExpiry,
+  holdsTombstones,
+  type ImportPosition,
+  importIdOf,
   type RemoteLog,
   type TopicConfig,
   type TopicImage,
   type UncleanElection,
   wholeLogStart,
 } from '@fleetmq/metadata';
-import { holdsExpiry, holdsTombstones, type ImportPosition, importIdOf } from '@fleetmq/metadata/internal';
 import { UnreadableFrameError } from '@fleetmq/record';
 import {
   assert,
@@ -26,8 +29,8 @@ import {
   formatTopicPartition,
   isDomainError,
   type LeaderEpoch,
+  peerClock,
 } from '@fleetmq/shared';
-import { peerClock } from '@fleetmq/shared/internal';
 import { Exposure } from '../../domain/exposure.ts';
 import { type Assignment, PartitionState, type RoleChange } from '../../domain/partition.ts';
 import type { RebuildPermit } from '../../domain/rebuild-permit.ts';

@@ -2,8 +2,7 @@
  * Completes the produce requests that wait for acknowledgments on one replica, and chooses the error when these do not
  * arrive. After an append, no error says that nothing was written unless that is certain (P5).
  */
-import { assert, DomainError } from '@fleetmq/shared';
-import { shortageOf } from '@fleetmq/shared/internal';
+import { assert, DomainError, shortageOf } from '@fleetmq/shared';
 import type { AckRule } from '../../domain/custom-acks.ts';
 import type { PartitionState } from '../../domain/partition.ts';
 import { AckQueue, type AckWaiter } from './ack-queue.ts';

@@ -7,10 +7,9 @@
  */
 
 import type { AppendOutcome } from '@fleetmq/log';
-import { appendLevel, type MetadataImage, requireLevel } from '@fleetmq/metadata';
-import { unchangedKeysLevel } from '@fleetmq/metadata/internal';
+import { appendLevel, type MetadataImage, requireLevel, unchangedKeysLevel } from '@fleetmq/metadata';
+import type { UnchangedKeys } from '@fleetmq/shared';
 import { DomainError, isDomainError, isReplaced, OffsetConflictError, topicReplaced } from '@fleetmq/shared';
-import type { UnchangedKeys } from '@fleetmq/shared/internal';
 import { type AppendCondition, judgeAppend } from '../../domain/append-condition.ts';
 import type { AckRule } from '../../domain/custom-acks.ts';
 import { EndCheck, type EndCheckOptions } from '../fetch/end-check.ts';

@@ -1,7 +1,12 @@
 /** Turns what a request carries into a valid batch, by the settings of its topic. Whatever is refused here has not been written. */
 import type { TopicConfig } from '@fleetmq/metadata';
-import { type BatchLimits, type ValidatedBatch, validateProduced } from '@fleetmq/record';
-import { manyHeadersMax, transcodingLimitsOf } from '@fleetmq/record/internal';
+import {
+  type BatchLimits,
+  manyHeadersMax,
+  transcodingLimitsOf,
+  type ValidatedBatch,
+  validateProduced,
+} from '@fleetmq/record';
 import { type Checksum, DomainError } from '@fleetmq/shared';
 import type { WallReading } from '../../domain/bounded-wall.ts';
 import {

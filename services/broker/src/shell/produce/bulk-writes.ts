@@ -3,8 +3,7 @@
  * them, unless one is for its own partition, whose order must not change. Nothing is refused here: once too much is waiting,
  * the oldest writes run at once.
  */
-import { assert, type Timers, type TopicPartitionName } from '@fleetmq/shared';
-import { nextSlice } from '@fleetmq/shared/internal';
+import { assert, nextSlice, type Timers, type TopicPartitionName } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 
 interface Write {

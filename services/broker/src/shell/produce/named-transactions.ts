@@ -5,14 +5,30 @@
  * The caller's later batches for the partition wait too, to keep their order. Other callers do not.
  */
 import type { TransactionCaller } from '@fleetmq/coordinator';
-import { hasLevel, partitionOfId, type TopicImage, transactionsTopic } from '@fleetmq/metadata';
-import { longIdsLevel, namedTransactionsLevel } from '@fleetmq/metadata/internal';
+import {
+  hasLevel,
+  longIdsLevel,
+  namedTransactionsLevel,
+  partitionOfId,
+  type TopicImage,
+  transactionsTopic,
+} from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import type { ValidatedBatch } from '@fleetmq/record';
-import { transactionalIdsOf } from '@fleetmq/record/internal';
+import { transactionalIdsOf } from '@fleetmq/record';
 import type { Rights } from '@fleetmq/security';
-import { type BrokerId, DomainError, isDomainError, type Lease, murmur2, type Timers } from '@fleetmq/shared';
-import { coordinatedIdFault, inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import {
+  type BrokerId,
+  coordinatedIdFault,
+  DomainError,
+  inSlices,
+  isDomainError,
+  type Lease,
+  murmur2,
+  StepMeter,
+  type Steps,
+  type Timers,
+} from '@fleetmq/shared';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { coordinatorError } from '../coordinators/enlister.ts';
 import type { TransactionPeers } from '../coordinators/transaction-peers.ts';

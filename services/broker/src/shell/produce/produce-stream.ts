@@ -9,10 +9,20 @@
  */
 
 import type { RawMessage } from '@fleetmq/rpc';
-import { StreamRefusals } from '@fleetmq/rpc/internal';
+import { StreamRefusals } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
-import { type BufferPool, DomainError, isDomainError, Ring, whenAborted } from '@fleetmq/shared';
-import { BusyMap, endOfStream, type PolledSource, PolledStream, ResponseOrder } from '@fleetmq/shared/internal';
+import {
+  type BufferPool,
+  BusyMap,
+  DomainError,
+  endOfStream,
+  isDomainError,
+  type PolledSource,
+  PolledStream,
+  ResponseOrder,
+  Ring,
+  whenAborted,
+} from '@fleetmq/shared';
 import type { StreamTrace } from '@fleetmq/telemetry';
 import {
   decodeProduce,

@@ -11,7 +11,7 @@
 
 import type { AppendOutcome, LeaderStamp, PartitionLog } from '@fleetmq/log';
 import type { BatchLimits, EndOfTransaction, ValidatedBatch } from '@fleetmq/record';
-import { asTransactional, type Erasure, erasureBatch } from '@fleetmq/record/internal';
+import { asTransactional, type Erasure, erasureBatch } from '@fleetmq/record';
 import {
   assert,
   type Checksum,
@@ -21,14 +21,12 @@ import {
   isDomainError,
   type LeaderEpoch,
   type Lease,
-} from '@fleetmq/shared';
-import {
   LimitExceeded,
   type MemoryShare,
   memoryBudgetLimit,
   memoryBudgetText,
   shortageOf,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { BoundedWall, type WallReading } from '../../domain/bounded-wall.ts';
 import { type AckRule, ackLevel, ackLevelOf, ackRule } from '../../domain/custom-acks.ts';
 import type { LeaderState } from '../../domain/leader.ts';

@@ -9,21 +9,22 @@ import type { PartitionLog } from '@fleetmq/log';
 import {
   batchOfFrame,
   type Codecs,
+  hasSameRecords,
   openBatchInBackground,
   storedInflationLimits,
   type ValidatedBatch,
+  withBaseSequence,
 } from '@fleetmq/record';
-import { hasSameRecords, withBaseSequence } from '@fleetmq/record/internal';
 import {
   type Checksum,
   DomainError,
+  inSlices,
   isDomainError,
   type Lease,
   Semaphore,
   type Timers,
   toOffset,
 } from '@fleetmq/shared';
-import { inSlices } from '@fleetmq/shared/internal';
 import {
   firstOffsetOf,
   nextSequenceOf,

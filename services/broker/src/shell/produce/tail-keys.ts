@@ -7,6 +7,7 @@
 import {
   attribute,
   type Codecs,
+  erasureOf,
   FrameCursor,
   isGap,
   nextValidFrame,
@@ -14,17 +15,20 @@ import {
   openBatch,
   viewRecords,
 } from '@fleetmq/record';
-import { erasureOf } from '@fleetmq/record/internal';
 import {
   type Checksum,
   type Clock,
   DomainError,
+  LimitExceeded,
   type Logger,
+  lruUser,
+  type MemoryBudget,
+  nextSlice,
   type Offset,
   Semaphore,
   type Timers,
+  toLatin1,
 } from '@fleetmq/shared';
-import { LimitExceeded, lruUser, type MemoryBudget, nextSlice, toLatin1 } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { LRUCache } from 'lru-cache';
 import { KeyWindow } from '../../domain/key-window.ts';

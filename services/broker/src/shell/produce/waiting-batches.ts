@@ -2,8 +2,7 @@
  * Holds batches while something is found out about them, and releases those with the same key in the order of their arrival.
  * Batches with other keys do not wait for them. Whatever is refused here has not been written.
  */
-import { assert, type Lease } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { assert, type Lease, LimitExceeded } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { ByteBudget } from '../byte-budget.ts';
 

@@ -3,10 +3,8 @@
  * waits. The positions are hints, because IDs can share a hash and a transaction may abort.
  */
 
-import type { JobPosition, NewJob, QueueLimits } from '@fleetmq/coordinator';
-import type { MemoryPool, PoolMember, SafeQueue } from '@fleetmq/coordinator/internal';
-import { isDomainError, type Logger, Semaphore } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import type { JobPosition, MemoryPool, NewJob, PoolMember, QueueLimits, SafeQueue } from '@fleetmq/coordinator';
+import { isDomainError, LimitExceeded, type Logger, Semaphore } from '@fleetmq/shared';
 import { IdOffsets, idEntryBytes } from '../../domain/id-offsets.ts';
 import type { JobReader } from './job-reader.ts';
 

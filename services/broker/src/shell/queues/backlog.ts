@@ -1,7 +1,7 @@
 /** Finds jobs that the coordinator has not read yet. It may read them during the search, so callers must check again. */
 
 import type { Job, JobPosition, NewJob } from '@fleetmq/coordinator';
-import { isFinished } from '@fleetmq/coordinator/internal';
+import { isFinished } from '@fleetmq/coordinator';
 import type { IdSearch } from './backlog-ids.ts';
 import type { Peeked, ReadJob } from './job-reader.ts';
 import type { RunningQueue } from './running-queue.ts';

@@ -1,6 +1,6 @@
 /** Changes many jobs, whose pages need not fit in memory together. Others may see a part of such a change before the rest. */
 import type { JobPosition, JobStatus } from '@fleetmq/coordinator';
-import { hasStatus, type LoadedJob, type Operation } from '@fleetmq/coordinator/internal';
+import { hasStatus, type LoadedJob, type Operation } from '@fleetmq/coordinator';
 import { changedPagesMax } from './pager.ts';
 import type { QueueRunner } from './queue-runner.ts';
 

@@ -3,14 +3,12 @@
  * and return the jobs of those that name no owner, which are then looked up here. The status reports whatever that leaves.
  */
 import { fromBinary } from '@bufbuild/protobuf';
-import type { Job } from '@fleetmq/coordinator';
-import type { Lookup } from '@fleetmq/coordinator/internal';
+import type { Job, Lookup } from '@fleetmq/coordinator';
 import { type EraseChunksResponse, QueuePeerService } from '@fleetmq/gen/broker/queue';
 import type { SearchedOffsets } from '@fleetmq/gen/client/erasure';
 import { RecordSchema, type ErasureSelector as WireSelector } from '@fleetmq/gen/common/types';
 import { effectiveTopicConfig, type TopicImage } from '@fleetmq/metadata';
-import { DomainError } from '@fleetmq/shared';
-import { parseStreamKey, type StreamedJob, streamPrefixOf } from '@fleetmq/shared/internal';
+import { DomainError, parseStreamKey, type StreamedJob, streamPrefixOf } from '@fleetmq/shared';
 import { type ErasureSelector, selectsRecord } from '../../domain/erasure-selector.ts';
 import { selectsOwner } from '../../domain/job-keys.ts';
 import { searchedOffsetsToProto } from '../../wire/erasure.ts';

@@ -1,7 +1,6 @@
 /** Drains a queue, and completes a purge. Both take the partitions' ends, so that a retry spares the jobs that were added since. */
 import type { JobStatus } from '@fleetmq/coordinator';
-import { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded } from '@fleetmq/shared';
 import { changeAll } from './bulk-changes.ts';
 import type { QueueRunner } from './queue-runner.ts';
 

@@ -6,17 +6,17 @@
  * Invariant: once the last call has returned, a committed record supersedes every record of the state log that holds erased data.
  */
 import { fromBinary } from '@bufbuild/protobuf';
-import { firstUnfinishedOffset, type NewJob } from '@fleetmq/coordinator';
 import {
+  firstUnfinishedOffset,
   type JobResult,
   type LoadedResults,
+  type NewJob,
   noticeMs,
   pageOffsets,
   type ResultBlock,
-} from '@fleetmq/coordinator/internal';
+} from '@fleetmq/coordinator';
 import { RecordSchema } from '@fleetmq/gen/common/types';
-import { type Clock, pause, type Timers } from '@fleetmq/shared';
-import { LimitExceeded, nextSlice } from '@fleetmq/shared/internal';
+import { type Clock, LimitExceeded, nextSlice, pause, type Timers } from '@fleetmq/shared';
 import { selectsRecord } from '../../domain/erasure-selector.ts';
 import { selectsOwner } from '../../domain/job-keys.ts';
 import { type ErasureCursor, erasurePhase } from '../../wire/queue-erasure.ts';

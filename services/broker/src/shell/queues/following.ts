@@ -1,7 +1,17 @@
 /** Looks up single jobs wherever they are, and waits for their ends. Like every call, these return only committed state. */
 
-import { createJob, type Fate, type Job, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
-import { jobState, type Lookup, limitWait, type Operation, type SafeQueue } from '@fleetmq/coordinator/internal';
+import {
+  createJob,
+  type Fate,
+  type Job,
+  type JobPosition,
+  jobResponseBytes,
+  jobState,
+  type Lookup,
+  limitWait,
+  type Operation,
+  type SafeQueue,
+} from '@fleetmq/coordinator';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
 import { type FoundId, isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';

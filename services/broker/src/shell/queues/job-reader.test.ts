@@ -1,8 +1,7 @@
 /** What a queue does when its log is not as its state expects: deleted, truncated, incomplete or unreachable. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultQueueLimits, Queue, QueueCoordinator } from '@fleetmq/coordinator';
-import { MemoryPool } from '@fleetmq/coordinator/internal';
+import { defaultQueueLimits, MemoryPool, Queue, QueueCoordinator } from '@fleetmq/coordinator';
 import { BatchBuilder, gapFrame, joinFrame, sealFrame } from '@fleetmq/record';
 import { tableChecksum as checksum, concatBytes, DomainError } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';

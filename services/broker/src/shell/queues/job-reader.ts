@@ -3,8 +3,15 @@
  * have left the cache, such as delayed ones. It looks at keys and headers, and never at values.
  */
 
-import { type Job, jobOfRecord, type NewJob } from '@fleetmq/coordinator';
-import { type JobRules, type Operation, pageOffsets, type SafeQueue } from '@fleetmq/coordinator/internal';
+import {
+  type Job,
+  type JobRules,
+  jobOfRecord,
+  type NewJob,
+  type Operation,
+  pageOffsets,
+  type SafeQueue,
+} from '@fleetmq/coordinator';
 import type { RecordView } from '@fleetmq/record';
 import {
   type Checksum,
@@ -12,11 +19,12 @@ import {
   DomainError,
   isDomainError,
   type Logger,
+  nextSlice,
   pause,
+  SupervisedTask,
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
-import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
 import { type KeptKeys, keptOwnerOf } from '../../domain/job-keys.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import {

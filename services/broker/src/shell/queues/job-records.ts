@@ -1,6 +1,6 @@
 /** Finds the records of jobs in what a partition's leader has sent, and decides which of them are worth caching. */
 import type { Job } from '@fleetmq/coordinator';
-import { jobState, rankOf } from '@fleetmq/coordinator/internal';
+import { jobState, rankOf } from '@fleetmq/coordinator';
 import {
   attribute,
   FrameCursor,
@@ -11,7 +11,7 @@ import {
   viewRecords,
 } from '@fleetmq/record';
 import type { Checksum } from '@fleetmq/shared';
-import { jobIfPendingHeader } from '@fleetmq/shared/internal';
+import { jobIfPendingHeader } from '@fleetmq/shared';
 import type { LRUCache } from 'lru-cache';
 
 /** The encoded records of jobs that are about to run. All of a broker's queues share it. */

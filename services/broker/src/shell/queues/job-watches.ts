@@ -1,7 +1,7 @@
 /** Wakes the requests that wait for jobs to end. A job that nobody waits for costs nothing. */
 
 import type { JobPosition } from '@fleetmq/coordinator';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 
 type Wake = () => void;
 

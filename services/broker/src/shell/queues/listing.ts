@@ -1,14 +1,16 @@
 /** Lists a queue's jobs in pages, wherever they are: in memory, evicted, unread or among the results. It returns only committed state. */
-import { type JobPosition, type JobStatus, jobResponseBytes } from '@fleetmq/coordinator';
 import {
   allStatuses,
   hasStatus,
+  type JobPosition,
+  type JobStatus,
+  jobResponseBytes,
   type LoadedResults,
   type Lookup,
   newestFirst,
   type ResultBlock,
   type ResultCursor,
-} from '@fleetmq/coordinator/internal';
+} from '@fleetmq/coordinator';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, type UnreadJob } from './backlog.ts';
 import { type FoundJob, requireResults, sizeOfEnded, unreadView, viewOf } from './following.ts';

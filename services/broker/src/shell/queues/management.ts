@@ -1,6 +1,7 @@
 /** What operators do to a queue. Each call sees the jobs that were added before it, and returns only committed state. */
+
+import type { LoadedJob } from '@fleetmq/coordinator';
 import { type JobPosition, type NewJob, overviewOf } from '@fleetmq/coordinator';
-import type { LoadedJob } from '@fleetmq/coordinator/internal';
 import type { QueueDescription } from '../../wire/queue.ts';
 import { unreadAt } from './backlog.ts';
 import { changeAll, skippedOf } from './bulk-changes.ts';

@@ -1,7 +1,6 @@
 /** Brings a queue within its grant without waiting for a worker or a job: it spills the queue's IDs, and lets it give up what it must. */
-import type { SpillStep } from '@fleetmq/coordinator/internal';
-import { pause, type Semaphore } from '@fleetmq/shared';
-import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
+import type { SpillStep } from '@fleetmq/coordinator';
+import { nextSlice, pause, type Semaphore, SupervisedTask } from '@fleetmq/shared';
 import type { JobReaderOptions } from './job-reader.ts';
 import { changedPagesMax } from './pager.ts';
 import type { RunningQueue } from './running-queue.ts';

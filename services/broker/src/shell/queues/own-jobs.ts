@@ -3,10 +3,8 @@
  * Keys are checked after the last read, in the same step as the state is used. No call waits for a job.
  */
 
-import type { Fate, JobPosition } from '@fleetmq/coordinator';
-import type { CancellableJob, Lookup, Operation } from '@fleetmq/coordinator/internal';
-import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
-import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
+import type { CancellableJob, Fate, JobPosition, Lookup, Operation } from '@fleetmq/coordinator';
+import { isDomainError, jobsPerCallMax, type KeySelection, selectsKey } from '@fleetmq/shared';
 import { grantedPartOf } from '../../domain/job-keys.ts';
 import { jobWithId, newestWithId, onePeekBytes, peekAt, type UnreadJob } from './backlog.ts';
 import type { IdSearch } from './backlog-ids.ts';

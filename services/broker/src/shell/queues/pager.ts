@@ -12,9 +12,16 @@ import {
   type PendingRead,
   type PoolMember,
   type SafeQueue,
-} from '@fleetmq/coordinator/internal';
-import { type Clock, chunksOf, type Logger, type Semaphore, type Timers } from '@fleetmq/shared';
-import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
+} from '@fleetmq/coordinator';
+import {
+  type Clock,
+  chunksOf,
+  type Logger,
+  nextSlice,
+  type Semaphore,
+  SupervisedTask,
+  type Timers,
+} from '@fleetmq/shared';
 import type { RecordCache } from './job-records.ts';
 
 export interface PagerOptions {

@@ -3,7 +3,7 @@
  * Otherwise it ticks only when something is due or has requested a tick, so an idle queue costs one comparison of times.
  */
 import type { QueueMoment } from '@fleetmq/coordinator';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { SupervisedTask } from '@fleetmq/shared';
 import { queueStepDelayMs } from '../../domain/removal-lag.ts';
 import type { JobReaderOptions } from './job-reader.ts';
 import { MemoryRelief, type ReliefOptions } from './memory-relief.ts';

@@ -4,7 +4,7 @@
  */
 
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
-import { UnfinishedRuns } from '@fleetmq/coordinator/internal';
+import { UnfinishedRuns } from '@fleetmq/coordinator';
 import {
   QueuePeerService,
   ReadJobsRequestSchema,

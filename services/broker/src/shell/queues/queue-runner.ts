@@ -8,27 +8,24 @@
 
 import {
   attemptsOf,
+  type Entry,
+  expectedDueMs,
+  isStandIn,
   type Job,
   type JobEvent,
   jobEvents,
+  jobState,
+  type MemoryPool,
   Queue,
   type QueueCoordinator,
   type QueueLimits,
   type QueueMoment,
   type QueueRecord,
+  type SafeQueue,
   statusOf,
 } from '@fleetmq/coordinator';
-import {
-  type Entry,
-  expectedDueMs,
-  isStandIn,
-  jobState,
-  type MemoryPool,
-  type SafeQueue,
-} from '@fleetmq/coordinator/internal';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
-import { DomainError, pause, type Semaphore } from '@fleetmq/shared';
-import { runningMs } from '@fleetmq/shared/internal';
+import { DomainError, pause, runningMs, type Semaphore } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { KeptKeys } from '../../domain/job-keys.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';

@@ -1,6 +1,6 @@
 /** Makes all queues of a broker one use of the process's memory budget: their pool, and the cache of their jobs' records. */
-import { MemoryPool } from '@fleetmq/coordinator/internal';
-import type { MemoryBudget, MemoryShare } from '@fleetmq/shared/internal';
+import { MemoryPool } from '@fleetmq/coordinator';
+import type { MemoryBudget, MemoryShare } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { RecordCache } from './job-records.ts';
 

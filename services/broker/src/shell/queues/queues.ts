@@ -11,30 +11,28 @@ import {
   QueueCoordinator,
   type QueueRecord,
   queueLeaderLeaseMs,
+  replayedBytesMax,
 } from '@fleetmq/coordinator';
-import { replayedBytesMax } from '@fleetmq/coordinator/internal';
 import {
   assertRestored,
   effectiveTopicConfig,
+  endUsersLevel,
   hasLevel,
   isQueue,
-  type ListenerName,
-  partitionOfId,
-  queuesLevel,
-  requireLevel,
-  type TopicImage,
-} from '@fleetmq/metadata';
-import {
-  endUsersLevel,
   jobChangesLevel,
   jobOptionsLevel,
   jobUpdatesLevel,
+  type ListenerName,
+  partitionOfId,
+  queuesLevel,
   removalLevel,
+  requireLevel,
   spilledIdsLevel,
-} from '@fleetmq/metadata/internal';
+  type TopicImage,
+} from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
+import type { MemoryBudget } from '@fleetmq/shared';
 import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
-import type { MemoryBudget } from '@fleetmq/shared/internal';
 import { timeOfRestore } from '../../domain/backup/names.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { queueStepDelayMs, removalLagMs } from '../../domain/removal-lag.ts';

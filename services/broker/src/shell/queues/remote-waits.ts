@@ -2,9 +2,9 @@
 import { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import { apiVersion } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
+import type { EndedWait, WaitCall } from '@fleetmq/shared';
 import { type BrokerId, type Clock, isDomainError, type Random, randomId, type Timers } from '@fleetmq/shared';
-import type { EndedWait, WaitCall } from '@fleetmq/shared/internal';
-import { WaitSession } from '@fleetmq/shared/wait-session/internal';
+import { WaitSession } from '@fleetmq/shared/wait-session';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
 export interface RemoteWaitsOptions {

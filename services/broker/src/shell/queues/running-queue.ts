@@ -1,7 +1,6 @@
 /** What the parts of a `QueueRunner` may use of it. */
 
-import type { QueueCoordinator, QueueMoment, QueueRecord } from '@fleetmq/coordinator';
-import type { SafeQueue } from '@fleetmq/coordinator/internal';
+import type { QueueCoordinator, QueueMoment, QueueRecord, SafeQueue } from '@fleetmq/coordinator';
 import type { TopicImage } from '@fleetmq/metadata';
 import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
 import type { BacklogIds } from './backlog-ids.ts';

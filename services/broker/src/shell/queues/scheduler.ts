@@ -5,11 +5,10 @@
 
 import { fromBinary } from '@bufbuild/protobuf';
 import type { JobSchedule } from '@fleetmq/coordinator';
-import { jobState } from '@fleetmq/coordinator/internal';
+import { jobState } from '@fleetmq/coordinator';
 import { RecordSchema } from '@fleetmq/gen/common/types';
 import { BatchBuilder } from '@fleetmq/record';
-import { jobIdHeader, jobIdOfOccurrence, partitionOfKey, Semaphore } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { jobIdHeader, jobIdOfOccurrence, partitionOfKey, Semaphore, SupervisedTask } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import { jobWithId, newestWithId } from './backlog.ts';
 import type { JobReaderOptions } from './job-reader.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
 import { HandClock } from '@fleetmq/shared/testing';
-import { WaitSession } from '@fleetmq/shared/wait-session/internal';
+import { WaitSession } from '@fleetmq/shared/wait-session';
 import { SharedWaits } from './shared-waits.ts';
 
 function start(limits = {}) {

@@ -4,15 +4,21 @@
  *
  * Invariant: a response is never lost silently. Its caller gets it, or learns that the wait or the whole session has failed.
  */
-import { type Clock, DomainError, isDomainError, pause, type Timer, type Timers, whenAborted } from '@fleetmq/shared';
 import {
+  type Clock,
+  DomainError,
   type EndedWait,
+  isDomainError,
   LimitExceeded,
+  pause,
+  type Timer,
+  type Timers,
   type WaitCall,
   type WaitResult,
   waitSessionLingerMs,
   waitsPerCallMax,
-} from '@fleetmq/shared/internal';
+  whenAborted,
+} from '@fleetmq/shared';
 
 export interface SharedWait {
   /** It must end soon after the signal aborts. A DomainError fails only this wait. */

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
-import { eraseJob, UnfinishedRuns } from '@fleetmq/coordinator/internal';
+import { eraseJob, Queue, QueueCoordinator, UnfinishedRuns } from '@fleetmq/coordinator';
 import { Trimmer } from './trimmer.ts';
 
 test('the list names an erased unread job, but not the job that has taken its offset under another leader', async () => {

@@ -4,8 +4,14 @@
  *
  * Invariant: both act only on state that has been committed.
  */
-import { firstUnfinishedOffset, type Job, queueLeaderLeaseMs } from '@fleetmq/coordinator';
-import { removableTombstones, startsWithParked, unfinishedRunsOf } from '@fleetmq/coordinator/internal';
+import {
+  firstUnfinishedOffset,
+  type Job,
+  queueLeaderLeaseMs,
+  removableTombstones,
+  startsWithParked,
+  unfinishedRunsOf,
+} from '@fleetmq/coordinator';
 import { chunksOf, isDomainError } from '@fleetmq/shared';
 import { peekAt } from './backlog.ts';
 import type { JobReader } from './job-reader.ts';

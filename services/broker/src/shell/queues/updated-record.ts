@@ -1,7 +1,7 @@
 /** Puts the value that a worker has given its job into the job's record. */
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { Job } from '@fleetmq/coordinator';
-import { updatedValueOf } from '@fleetmq/coordinator/internal';
+import { updatedValueOf } from '@fleetmq/coordinator';
 import { RecordSchema } from '@fleetmq/gen/common/types';
 import type { RunningQueue } from './running-queue.ts';
 

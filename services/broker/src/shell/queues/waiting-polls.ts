@@ -5,8 +5,7 @@
  * do not all ask for it. That watcher's worker may be busy or dead, so a job that it does not lease promptly wakes all the others.
  */
 import type { JobReport, Lessee } from '@fleetmq/coordinator';
-import { assert, type Timers, whenAborted } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { assert, LimitExceeded, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
 
 export interface Poll extends Lessee {

@@ -5,8 +5,9 @@
  * Invariant: renewals cannot keep a dead worker's jobs forever. A worker that stays silent after one loses its jobs once the
  * coordinator has been responsive for the length of a lease, however many outages interrupt that time.
  */
+
+import type { SafeQueue } from '@fleetmq/coordinator';
 import { type QueueMoment, Suspicions } from '@fleetmq/coordinator';
-import type { SafeQueue } from '@fleetmq/coordinator/internal';
 
 /** A queue with running jobs is observed every second, so a shorter gap is normal. */
 const outageMinMs = 1_500;

@@ -1,5 +1,5 @@
 /** Reads the backup's copy of some offsets of a partition, as of the newest restore point. */
-import type { OffsetRange } from '@fleetmq/log/internal';
+import type { OffsetRange } from '@fleetmq/log';
 import { concatBytes, DomainError } from '@fleetmq/shared';
 import { keyOf, type PartitionRef, rangeOf } from '../../domain/backup/position.ts';
 import type { Archive } from '../store/archive.ts';

@@ -2,8 +2,7 @@
  * Decides what can replace the start of a corrupt range. A range can be as large as several segments, and each source
  * may have only a part of it, so a repair proceeds piece by piece and gives up only the offsets that no source has.
  */
-import type { PartitionLog } from '@fleetmq/log';
-import type { OffsetRange } from '@fleetmq/log/internal';
+import type { OffsetRange, PartitionLog } from '@fleetmq/log';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
 import { isDomainError } from '@fleetmq/shared';
 

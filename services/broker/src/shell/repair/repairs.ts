@@ -8,7 +8,7 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { type CorruptRangeSchema, RepairOutcome } from '@fleetmq/gen/client/consumer';
-import { DamagedRangeError, type OffsetRange } from '@fleetmq/log/internal';
+import { DamagedRangeError, type OffsetRange } from '@fleetmq/log';
 import {
   type BrokerId,
   type Clock,

@@ -1,6 +1,6 @@
 /** Reads part of a log from disk, so that all the corruption in that part is in the log's `damaged`. */
 import type { PartitionLog } from '@fleetmq/log';
-import { DamagedRangeError } from '@fleetmq/log/internal';
+import { DamagedRangeError } from '@fleetmq/log';
 import { isDomainError, type Offset } from '@fleetmq/shared';
 
 const pieceBytes = 1024 * 1024;

@@ -12,8 +12,7 @@
  */
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import type { RawBidiCall } from '@fleetmq/rpc';
-import { backoffMs, isDomainError } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { backoffMs, isDomainError, SupervisedTask } from '@fleetmq/shared';
 import { decodeReplicateAnswers, type ReplicateAnswer } from '../../wire/replicate.ts';
 import type { Alarm } from '../alarm.ts';
 import type { Replica } from '../partitions/replica.ts';

@@ -17,11 +17,11 @@ import {
   errorName,
   isDomainError,
   type Logger,
+  peerClock,
   Semaphore,
   type Timers,
   type TopicId,
 } from '@fleetmq/shared';
-import { peerClock } from '@fleetmq/shared/internal';
 import type { IsrProposal } from '../../domain/isr.ts';
 import { assignmentFromProto } from '../../wire/partition.ts';
 import { Alarm } from '../alarm.ts';

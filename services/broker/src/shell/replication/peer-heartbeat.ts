@@ -7,8 +7,15 @@
  * link sends no heartbeats. On a slow network, the response can queue behind a large batch, so the timeout doubles each
  * time that it ends a stream, until the batch gets through.
  */
-import { type Clock, DomainError, isDomainError, type Timer, type Timers } from '@fleetmq/shared';
-import { afterRunning, peerClock } from '@fleetmq/shared/internal';
+import {
+  afterRunning,
+  type Clock,
+  DomainError,
+  isDomainError,
+  peerClock,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
 
 export interface HeartbeatLimits {
   /** A broker that has been silent for this long is sent a heartbeat. Default 1 s. */

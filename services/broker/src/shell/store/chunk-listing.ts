@@ -2,7 +2,7 @@
  * Lists the chunks that may be needed to read a set of ranges. The older chunks of a tiered partition duplicate its
  * remote log, so for such a partition the listing starts near the end of the remote log.
  */
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently } from '@fleetmq/shared';
 import type { History } from '../../domain/backup/history.ts';
 import { type ChunkName, chunksFrom, parseChunk } from '../../domain/backup/names.ts';
 import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';

@@ -2,13 +2,12 @@
  * SurveyStreams: a leader reads each stream topic once, and later only what is new. Nothing stores which topics a queue has named before,
  * so a partition also counts as a stream's if its first record is a chunk. Of any other partition, it reads only the start.
  */
-import { DamagedRangeError, openFrame } from '@fleetmq/log/internal';
+import { DamagedRangeError, openFrame } from '@fleetmq/log';
 import { isInternalTopic, type MetadataImage } from '@fleetmq/metadata';
-import { FrameCursor } from '@fleetmq/record';
+import { eachRecordOf, erasureAt, FrameCursor } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { eachRecordOf, erasureAt } from '@fleetmq/record/internal';
 import type { Clock, Timers } from '@fleetmq/shared';
-import { inSlices, nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { inSlices, nextSlice, StepMeter } from '@fleetmq/shared';
 import { StreamSurvey } from '../../domain/streams/stream-survey.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';

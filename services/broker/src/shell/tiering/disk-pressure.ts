@@ -2,8 +2,7 @@
  * Knows which brokers are short of disk space because of tiered logs, so that their leaders offload before the local retention
  * asks for it. Brokers learn each other's state from their pings.
  */
-import type { Clock, Disk } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
+import type { Clock, Conditions, Disk } from '@fleetmq/shared';
 import { isShortOfSpace, mayLeaveDisk } from '../../domain/tiering/remote-log.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 

@@ -5,8 +5,7 @@
  * It stops at lost offsets and keeps trying them. It skips them only in a partial restore, after it has reported them.
  */
 import { noRemoteLog, type RemoteLog } from '@fleetmq/metadata';
-import { type Clock, DomainError, type Semaphore } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, type Semaphore, SupervisedTask } from '@fleetmq/shared';
 import { type BorrowedSpan, borrowedSpans, type Copied, withCopy } from '../../domain/tiering/borrowing.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Missing } from '../store/range-reader.ts';

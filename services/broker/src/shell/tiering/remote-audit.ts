@@ -4,8 +4,7 @@
  */
 
 import { hasRemoteRecords } from '@fleetmq/metadata';
-import { type Clock, DomainError, type Logger } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, type Logger, SupervisedTask } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
 import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { remoteDirectory } from '../../domain/tiering/names.ts';

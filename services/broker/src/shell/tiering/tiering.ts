@@ -4,8 +4,7 @@
  */
 
 import { hasLevel, hasRemoteRecords, type RemoteLog, tieringLevel } from '@fleetmq/metadata';
-import { type Clock, DomainError, type Offset, Semaphore } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, type Offset, Semaphore, SupervisedTask } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
 import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { LogAges } from '../maintenance/log-ages.ts';

@@ -11,13 +11,13 @@ import { SecurityEntrySchema } from '@fleetmq/gen/controller/security_state';
 import {
   hasLevel,
   type MetadataSnapshotImage,
+  recordExpiryLevel,
   replicationFactorOf,
   type SecurityEntry,
   type SecurityKind,
 } from '@fleetmq/metadata';
-import { recordExpiryLevel } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, securityEntryToProto, topicStateMessage } from '@fleetmq/metadata/wire';
-import { hasAdministrator } from '@fleetmq/security/internal';
+import { hasAdministrator } from '@fleetmq/security';
 
 /** A token key would let a reader of the store forge tokens, and revocations mean nothing without the keys. */
 const archivedKinds: ReadonlySet<SecurityKind> = new Set(['user', 'acl', 'quota']);

@@ -11,8 +11,7 @@ import {
   securityKey,
   type UserEntry,
 } from '@fleetmq/metadata';
-import { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded } from '@fleetmq/shared';
 import type { AlterSecurity } from '../commands.ts';
 import type { Applied, ApplyContext, MetadataView } from '../view.ts';
 

@@ -11,18 +11,16 @@ import {
   compareText,
   equalValues,
   hasLevel,
-  levelOf,
-  type MetadataEvent,
-  type PartitionImage,
-  type TopicImage,
-} from '@fleetmq/metadata';
-import {
   type ImportPosition,
   importIdOf,
   laterPositions,
+  levelOf,
+  type MetadataEvent,
+  type PartitionImage,
   parseImportMark,
   restoreOutcomeLevel,
-} from '@fleetmq/metadata/internal';
+  type TopicImage,
+} from '@fleetmq/metadata';
 import {
   type BrokerId,
   DomainError,

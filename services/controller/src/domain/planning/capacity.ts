@@ -7,8 +7,14 @@
  */
 
 import { groupsTopic, type PartitionImage, schemaBytesOf, schemaLimits, transactionsTopic } from '@fleetmq/metadata';
-import { type BrokerId, type DomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
-import { LimitExceeded, type Subject } from '@fleetmq/shared/internal';
+import {
+  type BrokerId,
+  type DomainError,
+  LimitExceeded,
+  queuesTopic,
+  type Subject,
+  type TopicId,
+} from '@fleetmq/shared';
 import type { Assignment, MetadataCommand } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
 

@@ -10,8 +10,7 @@ import {
   type TopicImage,
 } from '@fleetmq/metadata';
 import { type Review, usesEarlyDraft } from '@fleetmq/schema/jobs';
-import { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, LimitExceeded } from '@fleetmq/shared';
 import type { AlterSchemas } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
 

@@ -2,14 +2,16 @@
  * Plans the commands that raise feature levels without changing what retention deletes from an existing topic. Every
  * prefix of a plan is safe, so an interrupted upgrade can be repeated.
  */
-import { effectiveTopicConfig, hasLevel, type TopicImage } from '@fleetmq/metadata';
 import {
+  effectiveTopicConfig,
   granularityLevel,
+  hasLevel,
   hasSegmentMarker,
   recordExpiryLevel,
   segmentGranularity,
   segmentMarker,
-} from '@fleetmq/metadata/internal';
+  type TopicImage,
+} from '@fleetmq/metadata';
 import type { AlterConfig, SetFeatures } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
 

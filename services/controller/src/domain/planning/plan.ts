@@ -17,16 +17,17 @@ import {
   kafkaSettings,
   noBroker,
   normalizeTopicConfig,
+  normalizeTopicConfigFor,
   type PartitionImage,
   replicationFactorOf,
   requireLevel,
+  serversLevel,
   type TopicImage,
   topicSettings,
   unknownTopicSetting,
   validateClusterConfig,
   validateTopicConfig,
 } from '@fleetmq/metadata';
-import { normalizeTopicConfigFor, serversLevel } from '@fleetmq/metadata/internal';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { alteredConfig } from '../apply/apply-topics.ts';

@@ -7,7 +7,7 @@
  */
 import { noBroker, type PartitionImage, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';
-import { countOf } from '@fleetmq/shared/internal';
+import { countOf } from '@fleetmq/shared';
 import { MinInsync } from '../min-insync.ts';
 import type { MetadataView } from '../view.ts';
 import type { ControllerFacts } from './situation.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a server may start to leave. The planner checks each later step again, because servers can fail meanwhile. */
-import type { ServerImage, ServerRegistry } from '@fleetmq/metadata/internal';
+import type { ServerImage, ServerRegistry } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { requireTopic } from '../apply/apply-topics.ts';

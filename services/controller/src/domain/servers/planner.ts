@@ -5,8 +5,13 @@
  * Invariants: the quorum never grows from one voter to two unless that voter is leaving; a server's controller is removed
  * only after its last replica, because the process then exits; one automatic reassignment runs at a time.
  */
-import { endpointOf, type ReassignmentImage } from '@fleetmq/metadata';
-import { type ServerImage, type ServerRegistry, serverPortOffsets } from '@fleetmq/metadata/internal';
+import {
+  endpointOf,
+  type ReassignmentImage,
+  type ServerImage,
+  type ServerRegistry,
+  serverPortOffsets,
+} from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';
 import type { AdjustReassignment, AlterServers, ReplicaMove, UnregisterBroker } from '../commands.ts';
 import { refusalToRemove } from '../membership.ts';

@@ -1,5 +1,5 @@
 /** Summarizes the servers and the planner's progress for an operator. `ListServersResponse` describes the fields. */
-import type { ServerImage } from '@fleetmq/metadata/internal';
+import type { ServerImage } from '@fleetmq/metadata';
 import type { CopiedBytes } from '../copy-progress.ts';
 import type { LossRisk } from './loss-risk.ts';
 import { topicsLeftAlone } from './plan-replicas.ts';

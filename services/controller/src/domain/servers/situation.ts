@@ -1,6 +1,5 @@
 /** What the planner knows: the replicated state, and what the controllers' leader observes of each node. */
-import type { PartitionImage } from '@fleetmq/metadata';
-import type { ServerRegistry } from '@fleetmq/metadata/internal';
+import type { PartitionImage, ServerRegistry } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';
 import type { PeerAddress } from '../peers.ts';
 import type { MetadataView } from '../view.ts';

@@ -15,10 +15,11 @@ import {
   DomainError,
   isDomainError,
   type Logger,
+  mapConcurrently,
+  peerClock,
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { mapConcurrently, peerClock } from '@fleetmq/shared/internal';
 import { type DrainWork, drainWork, requireBroker, requireLife } from '../../domain/apply/apply-brokers.ts';
 import { reportLastsMs } from '../../domain/broker-links.ts';
 import type { BrokerLife, ElectLeader, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';

@@ -1,7 +1,7 @@
 /** Tracks the metadata version that each broker has reported, so that a request can wait until its change is in effect. */
 
 import type { BrokerId, Timers } from '@fleetmq/shared';
-import { Waiters } from '@fleetmq/shared/internal';
+import { Waiters } from '@fleetmq/shared';
 import type { MetadataView } from '../../domain/view.ts';
 
 /** Several heartbeats. A broker that takes longer is probably down, and catches up before it serves again. */

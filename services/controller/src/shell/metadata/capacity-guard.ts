@@ -6,7 +6,7 @@
 
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { BrokerId, Timers } from '@fleetmq/shared';
-import { Waiters } from '@fleetmq/shared/internal';
+import { Waiters } from '@fleetmq/shared';
 import type { MetadataCommand } from '../../domain/commands.ts';
 import type { Heartbeat } from '../../domain/heartbeat.ts';
 import {

@@ -2,8 +2,8 @@
 
 import { hasLevel, type MetadataImage, noBroker, raisingLevel, replicationFactorOf } from '@fleetmq/metadata';
 import type { Clock } from '@fleetmq/shared';
-import { type Conditions, countOf, type Finding, nearCapacity, taskFailing } from '@fleetmq/shared/internal';
-import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/internal';
+import { type Conditions, countOf, type Finding, nearCapacity, taskFailing } from '@fleetmq/shared';
+import { clusterFindings, diskFull } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../../config.ts';
 import { MinInsync } from '../../domain/min-insync.ts';
 import { isBelowMinInsync } from '../../domain/partition-health.ts';

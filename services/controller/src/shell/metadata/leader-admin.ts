@@ -5,8 +5,16 @@
  */
 
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
-import { type BrokerId, type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
-import { mapConcurrently, SupervisedTask } from '@fleetmq/shared/internal';
+import {
+  type BrokerId,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Logger,
+  mapConcurrently,
+  SupervisedTask,
+  type Timers,
+} from '@fleetmq/shared';
 import { requirePartition } from '../../domain/apply/apply-partitions.ts';
 import type { ElectLeader, ElectUnclean } from '../../domain/commands.ts';
 import {

@@ -9,8 +9,7 @@
 import { createClient, type Transport } from '@connectrpc/connect';
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { apiVersion, type MetadataImage } from '@fleetmq/metadata';
-import { type Clock, DomainError, silentLogger, type Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, SupervisedTask, silentLogger, type Timers } from '@fleetmq/shared';
 import { toIndex } from '../../wire/raft-messages.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { StateMachine } from './state-machine.ts';

@@ -16,8 +16,16 @@
 
 import { type MetadataEvent, schemaBytesOf } from '@fleetmq/metadata';
 import { encodeEvents, type SnapshotPages } from '@fleetmq/metadata/wire';
-import { assert, DomainError, type Logger, type MetadataVersion, type Timers } from '@fleetmq/shared';
-import { LimitExceeded, nextSlice, Waiters } from '@fleetmq/shared/internal';
+import {
+  assert,
+  DomainError,
+  LimitExceeded,
+  type Logger,
+  type MetadataVersion,
+  nextSlice,
+  type Timers,
+  Waiters,
+} from '@fleetmq/shared';
 import { differentHistory, olderMetadata } from '../../domain/history-mismatch.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
 import type { MetadataView } from '../../domain/view.ts';

@@ -3,8 +3,7 @@
  * The stored log is checked before any listener opens, because a controller without a quorum never applies it. The metadata is
  * checked from then on, because a new or lagging controller learns only from the leader that the cluster is secured.
  */
-import { securityKey } from '@fleetmq/metadata';
-import { isSecuredData, securedDataError } from '@fleetmq/metadata/internal';
+import { isSecuredData, securedDataError, securityKey } from '@fleetmq/metadata';
 import type { DomainError, LogIndex } from '@fleetmq/shared';
 import { decodeCommand } from '../../wire/commands.ts';
 import { splitEntryData } from '../../wire/entry-data.ts';

@@ -10,10 +10,19 @@ import {
   type MetadataImage,
   type ReassignmentImage,
   requireLevel,
+  serversLevel,
 } from '@fleetmq/metadata';
-import { serversLevel } from '@fleetmq/metadata/internal';
-import { type BrokerId, DomainError, type LogIndex, pause, type Random, randomId, type Timers } from '@fleetmq/shared';
-import { LimitExceeded, Waiters } from '@fleetmq/shared/internal';
+import {
+  type BrokerId,
+  DomainError,
+  LimitExceeded,
+  type LogIndex,
+  pause,
+  type Random,
+  randomId,
+  type Timers,
+  Waiters,
+} from '@fleetmq/shared';
 import { previewCommand } from '../../domain/apply/apply.ts';
 import { requireReassignment } from '../../domain/apply/apply-reassignments.ts';
 import type { BrokerLife, CancelledMoves, StartReassignment } from '../../domain/commands.ts';

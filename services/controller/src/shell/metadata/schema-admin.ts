@@ -13,8 +13,7 @@ import {
 } from '@fleetmq/metadata';
 import type { SchemaDefinition } from '@fleetmq/schema';
 import type { Review, ReviewJob, SchemaChecker } from '@fleetmq/schema/jobs';
-import { type Clock, DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, LimitExceeded } from '@fleetmq/shared';
 import type { AlterSchemas } from '../../domain/commands.ts';
 import { requireTopicByName } from '../../domain/planning/plan.ts';
 import { incompatible, planAddSchemas, planDeleteSchema } from '../../domain/planning/plan-schemas.ts';

@@ -8,12 +8,26 @@
 
 import { create } from '@bufbuild/protobuf';
 import { UpsertScramUserRequestSchema } from '@fleetmq/gen/controller/admin';
-import { levelOf, resourceTypes, type SecurityEntry, securityKey, type TokenKeyEntry } from '@fleetmq/metadata';
-import { keptPassword, withoutKeptPassword } from '@fleetmq/metadata/internal';
+import {
+  keptPassword,
+  levelOf,
+  resourceTypes,
+  type SecurityEntry,
+  securityKey,
+  type TokenKeyEntry,
+  withoutKeptPassword,
+} from '@fleetmq/metadata';
 import { checkAcl } from '@fleetmq/security';
 import { deriveCredential } from '@fleetmq/security/scram';
-import { type Clock, chunksOf, type Logger, type Random, type Timers } from '@fleetmq/shared';
-import { type Conditions, SupervisedTask } from '@fleetmq/shared/internal';
+import {
+  type Clock,
+  type Conditions,
+  chunksOf,
+  type Logger,
+  type Random,
+  SupervisedTask,
+  type Timers,
+} from '@fleetmq/shared';
 import { storableUser } from '../../domain/storable-user.ts';
 import { userFromProto } from '../../wire/security.ts';
 import type { LeadershipState } from '../raft/leadership.ts';

@@ -4,7 +4,7 @@
  */
 import { noBroker, type PartitionImage, partitionKey } from '@fleetmq/metadata';
 import type { BrokerId, Clock, Logger } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently } from '@fleetmq/shared';
 import { BrokerLinks } from '../../domain/broker-links.ts';
 import type { ElectLeader, MetadataCommand } from '../../domain/commands.ts';
 import { FullDisks } from '../../domain/full-disks.ts';

@@ -10,7 +10,7 @@
 
 import { type ConfState, isMember } from '@fleetmq/raft';
 import type { Clock, Logger, LogIndex, Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { SupervisedTask } from '@fleetmq/shared';
 import { isRetired, type Membership } from '../../domain/membership.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import type { Clock, Logger, Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { SupervisedTask } from '@fleetmq/shared';
 
 export interface DiskStallWatchOptions {
   /** How long the in-flight write has taken so far. */

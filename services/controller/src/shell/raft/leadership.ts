@@ -6,9 +6,8 @@
  * a follower again at any time. Listeners are notified of each change.
  */
 
-import { authorityOf } from '@fleetmq/metadata/internal';
-import { DomainError, type Term } from '@fleetmq/shared';
-import { Waiters, type WaitLimits } from '@fleetmq/shared/internal';
+import { authorityOf } from '@fleetmq/metadata';
+import { DomainError, type Term, Waiters, type WaitLimits } from '@fleetmq/shared';
 import type { Leadership } from './raft-driver.ts';
 
 export interface ControllerEndpoint {

@@ -12,8 +12,16 @@
  */
 
 import type { FeatureLevels } from '@fleetmq/metadata';
-import { assert, type Clock, DomainError, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
-import { LimitExceeded, Waiters } from '@fleetmq/shared/internal';
+import {
+  assert,
+  type Clock,
+  DomainError,
+  LimitExceeded,
+  type LogIndex,
+  type Term,
+  type Timers,
+  Waiters,
+} from '@fleetmq/shared';
 import type { Outcome } from '../../domain/apply/apply.ts';
 import { requireCommandLevel } from '../../domain/command-levels.ts';
 import type { MetadataCommand, ResultOf } from '../../domain/commands.ts';

@@ -17,8 +17,15 @@ import {
 } from '@fleetmq/gen/controller/raft';
 import { apiVersion } from '@fleetmq/metadata';
 import type { Message, Snapshot } from '@fleetmq/raft';
-import { type Checksum, type Clock, DomainError, type Logger, type Timers, toSafeInteger } from '@fleetmq/shared';
-import { afterRunning } from '@fleetmq/shared/internal';
+import {
+  afterRunning,
+  type Checksum,
+  type Clock,
+  DomainError,
+  type Logger,
+  type Timers,
+  toSafeInteger,
+} from '@fleetmq/shared';
 import { configurationToProto } from '../../wire/raft-entries.ts';
 import * as wire from '../../wire/raft-messages.ts';
 import type { RaftDriver } from './raft-driver.ts';

@@ -2,8 +2,13 @@
  * An invitation is exchanged for the CA's key, so it must outlive neither its creator's right to invite nor that CA. Its origin is
  * recorded when it is created, and checked whenever it is used or listed. One from below metadata.version 23 has none.
  */
-import { hasLevel, type MetadataImage } from '@fleetmq/metadata';
-import { type InvitationImage, type InvitationOrigin, invitationOriginLevel } from '@fleetmq/metadata/internal';
+import {
+  hasLevel,
+  type InvitationImage,
+  type InvitationOrigin,
+  invitationOriginLevel,
+  type MetadataImage,
+} from '@fleetmq/metadata';
 import { Authorizer, decodeSubject, encodeSubject, type Subject } from '@fleetmq/security';
 import { userOf } from '@fleetmq/security/gate';
 

@@ -3,7 +3,7 @@
  * need a new leader, so it asks them to. It does so for each request, and in a cluster of servers also regularly, for the condition.
  */
 import type { Clock, Logger, Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { SupervisedTask } from '@fleetmq/shared';
 import {
   type Evidence,
   type LossRisk,

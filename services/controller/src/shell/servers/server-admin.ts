@@ -3,9 +3,9 @@
  * An invitation's secret is never stored or logged.
  */
 import type { FeatureLevels, MetadataImage } from '@fleetmq/metadata';
-import { authorityOf, type InvitationImage, type ServerRegistry, serverPortOffsets } from '@fleetmq/metadata/internal';
+import { authorityOf, type InvitationImage, type ServerRegistry, serverPortOffsets } from '@fleetmq/metadata';
 import type { Subject } from '@fleetmq/security';
-import { secretDigest } from '@fleetmq/security/login/internal';
+import { secretDigest } from '@fleetmq/security/login';
 import {
   assert,
   type BrokerId,

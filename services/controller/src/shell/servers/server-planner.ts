@@ -2,18 +2,20 @@
  * Runs `domain/servers/planner.ts` on the controllers' leader, one action per round. It plans again only when the metadata
  * or a node's state has changed, and sets no timer on a follower or with one broker and no registered servers.
  */
+
+import type { ServerRegistry } from '@fleetmq/metadata';
 import { hasLevel, raisingLevel } from '@fleetmq/metadata';
-import type { ServerRegistry } from '@fleetmq/metadata/internal';
 import {
   type Clock,
+  type Conditions,
   type DomainError,
   isDomainError,
   type Logger,
   type Random,
   randomId,
+  SupervisedTask,
   type Timers,
 } from '@fleetmq/shared';
-import { type Conditions, SupervisedTask } from '@fleetmq/shared/internal';
 import { type Action, type Plan, planSeparateBrokers, planServers } from '../../domain/servers/planner.ts';
 import { registryOfBrokers } from '../../domain/servers/registry.ts';
 import type { Situation } from '../../domain/servers/situation.ts';

@@ -4,8 +4,15 @@
  * same idea.
  */
 
-import { type Clock, type Disk, isDomainError, type Logger, type Random, type Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import {
+  type Clock,
+  type Disk,
+  isDomainError,
+  type Logger,
+  type Random,
+  SupervisedTask,
+  type Timers,
+} from '@fleetmq/shared';
 
 interface BallastOptions {
   readonly disk: Disk;

@@ -5,8 +5,7 @@
  * leader that is out of space transfers leadership to a controller that may have some, and keeps trying for as long as
  * it is both full and the leader.
  */
-import { type Disk, DomainError, type Timers } from '@fleetmq/shared';
-import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { type Disk, DomainError, SupervisedTask, type Supervision, type Timers } from '@fleetmq/shared';
 import type { MetadataCommand } from '../../domain/commands.ts';
 
 export interface DiskReserveOptions extends Supervision {

@@ -2,7 +2,7 @@
  * Guards a controller's data directory against deletion. All of its Raft files can be restored, because there are few enough
  * to keep each in memory or open. One that was truncated cannot, and the directory then counts as lost.
  */
-import { type FileRole, StorageGuard, type StorageGuardOptions } from '@fleetmq/shared/internal';
+import { type FileRole, StorageGuard, type StorageGuardOptions } from '@fleetmq/shared';
 import type { DataFolder } from '@fleetmq/shared/node';
 
 export async function guardFolder(

@@ -1,12 +1,6 @@
 /** Records who wrote an end user's record, and keeps it from posing as one that FleetMQ or a backend wrote. */
 import type { RecordHeader } from '@fleetmq/record';
-import {
-  jobIfPendingHeader,
-  jobMaxWaitHeader,
-  scopedIdHeader,
-  subjectHeader,
-  toLatin1,
-} from '@fleetmq/shared/internal';
+import { jobIfPendingHeader, jobMaxWaitHeader, scopedIdHeader, subjectHeader, toLatin1 } from '@fleetmq/shared';
 import { atMessage, invalid, type Publication } from '../messages/publish.ts';
 
 export interface Author {

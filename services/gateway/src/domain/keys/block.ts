@@ -2,8 +2,7 @@
  * The records in a range of a partition's offsets, searchable by key. A block is open while records are added, and is then
  * sealed into a few flat arrays, which cost the garbage collector nothing per record. Keys are in the form of `toLatin1`.
  */
-import { assert, concatBytes } from '@fleetmq/shared';
-import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
+import { assert, concatBytes, type KeySelection, selectsKey } from '@fleetmq/shared';
 
 export interface Match {
   readonly offset: number;

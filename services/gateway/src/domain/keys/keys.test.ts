@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { selectsKey } from '@fleetmq/shared/internal';
+import { selectsKey } from '@fleetmq/shared';
 import * as fc from 'fast-check';
 import { OpenBlock, SealedBlock } from './block.ts';
 import { BlockCache } from './block-cache.ts';

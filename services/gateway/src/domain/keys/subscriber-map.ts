@@ -1,5 +1,5 @@
 /** Finds the subscribers of a key with one lookup, and one more for each length of prefix in use, however many there are. */
-import type { KeySelection } from '@fleetmq/shared/internal';
+import type { KeySelection } from '@fleetmq/shared';
 
 export class SubscriberMap<Subscriber extends { readonly selection: KeySelection }> {
   readonly all = new Set<Subscriber>();

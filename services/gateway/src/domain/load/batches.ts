@@ -3,8 +3,7 @@
  * timestamps are kept. Whatever a broker would refuse is refused here, before the load commits to writing it.
  */
 import type { TopicConfig } from '@fleetmq/metadata';
-import { type Codecs, corruptBatch, openBatch, viewRecords } from '@fleetmq/record';
-import { headersMaxOf } from '@fleetmq/record/internal';
+import { type Codecs, corruptBatch, headersMaxOf, openBatch, viewRecords } from '@fleetmq/record';
 import { type Checksum, WireReader } from '@fleetmq/shared';
 import { invalid, type LoadRecord, type RowReader } from './rows.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { afterValue, cellsOf, readNdjsonRow, scanRow } from '@fleetmq/record/rows';
 import { clean, savedAs } from '@fleetmq/record/testing/saved-csv';
-import { atOnce } from '@fleetmq/shared/internal';
+import { atOnce } from '@fleetmq/shared';
 import { parse } from 'csv-parse/sync';
 import * as fc from 'fast-check';
 import { noProgress } from './checkpoint.ts';

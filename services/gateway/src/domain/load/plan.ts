@@ -7,8 +7,7 @@
  * one.
  */
 import { BatchBuilder } from '@fleetmq/record';
-import { type Checksum, partitionOfKey } from '@fleetmq/shared';
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { type Checksum, partitionOfKey, StepMeter, type Steps } from '@fleetmq/shared';
 import type { BatchLayout, Checkpoint } from './checkpoint.ts';
 import type { LoadRecord } from './rows.ts';
 import { sizeOf } from './segment.ts';

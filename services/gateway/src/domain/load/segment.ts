@@ -2,8 +2,7 @@
  * A segment is a run of complete rows that is written between two checkpoints. It ends with the available input, at a
  * limit on its size, or just before the first invalid row.
  */
-import { type Checksum, DomainError, isDomainError } from '@fleetmq/shared';
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { type Checksum, DomainError, isDomainError, StepMeter, type Steps } from '@fleetmq/shared';
 import { advance, type Progress } from './checkpoint.ts';
 import { type InputFault, type LoadRecord, type RowReader, rowFault } from './rows.ts';
 

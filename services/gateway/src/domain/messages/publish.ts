@@ -10,9 +10,12 @@ import {
   jobDelayHeader,
   jobDelayMaxMs,
   jobIdHeader,
+  jobIntendedTimePrefix,
+  jobPartitionKeyOf,
   partitionOfKey,
+  StepMeter,
+  type Steps,
 } from '@fleetmq/shared';
-import { jobIntendedTimePrefix, jobPartitionKeyOf, StepMeter, type Steps } from '@fleetmq/shared/internal';
 
 export interface NewMessage {
   readonly key: Uint8Array | undefined;

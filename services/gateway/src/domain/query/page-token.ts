@@ -3,7 +3,7 @@
  * each partition, so any gateway can continue from it. It grants no access, because the caller's rights are checked
  * again. Its layout is `fleetmq.storage.v1.PageToken`.
  */
-import { PageTokenField } from '@fleetmq/gen/internal';
+import { PageTokenField } from '@fleetmq/gen/fields';
 import { decodeCursor, encodeCursor } from '@fleetmq/metadata';
 import type { TimeRange } from '@fleetmq/query';
 import {

@@ -1,5 +1,5 @@
 /** The feeds of a Watch, and the job of a GetJob, once their form has been checked. */
-import type { HistoryPosition, KeySelection } from '@fleetmq/shared/internal';
+import type { HistoryPosition, KeySelection } from '@fleetmq/shared';
 import type { JobPlace } from '../messages/work.ts';
 
 export type WatchedFeed = MessageFeed | RoomFeed | JobFeed;

@@ -6,8 +6,7 @@
  * A page's change of state can arrive at any gateway, and has the time in microseconds as its sequence number. A seat only adds 1
  * to the latest number that it knows, so it never undoes a change that it has not seen yet.
  */
-import { assert } from '@fleetmq/shared';
-import { type Heartbeat, type RosterTab, stateLengthMax, visibleTtlMs } from '@fleetmq/shared/internal';
+import { assert, type Heartbeat, type RosterTab, stateLengthMax, visibleTtlMs } from '@fleetmq/shared';
 import type { TabState } from './feeds.ts';
 
 /** Covers a reload, and the gap between two streams or long polls. */

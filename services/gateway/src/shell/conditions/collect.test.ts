@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
-import { conditionToProto } from '@fleetmq/rpc/internal';
-import { DomainError } from '@fleetmq/shared';
-import { conditionOf } from '@fleetmq/shared/internal';
+import { conditionToProto } from '@fleetmq/rpc';
+import { conditionOf, DomainError } from '@fleetmq/shared';
 import { ConditionCollector } from './collect.ts';
 
 const leaderless = (subject, startTimeMs) =>

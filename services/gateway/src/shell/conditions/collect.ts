@@ -6,9 +6,8 @@ import {
   NodeConditionService,
   type ReadConditionsResponse,
 } from '@fleetmq/gen/controller/node_conditions';
-import { conditionToProto } from '@fleetmq/rpc/internal';
-import { apiVersion, pause } from '@fleetmq/shared';
-import { conditionOf, type Finding, type Subject } from '@fleetmq/shared/internal';
+import { conditionToProto } from '@fleetmq/rpc';
+import { apiVersion, conditionOf, type Finding, pause, type Subject } from '@fleetmq/shared';
 import { callerSkew } from '../../domain/clock-skew.ts';
 import { callNodes, lacksLeader, noControllerLeader, nodesOf, nodeTimeoutMs, type Outcome } from './nodes.ts';
 import type { ReporterOptions } from './reporter.ts';

@@ -10,8 +10,8 @@ import {
 } from '@bufbuild/protobuf';
 import { authorityOf, type MetadataWatch } from '@fleetmq/metadata/link';
 import type { LaneTransport, RawCallOptions } from '@fleetmq/rpc';
+import type { Finding, Subject } from '@fleetmq/shared';
 import { type DomainError, isDomainError } from '@fleetmq/shared';
-import type { Finding, Subject } from '@fleetmq/shared/internal';
 import { leaderOf } from '../../domain/locate.ts';
 
 export interface Node {

@@ -3,8 +3,7 @@
  * users while the cluster is still open, and data that has been secured starts open only if an operator confirms it.
  */
 import type { MetadataImage } from '@fleetmq/metadata';
-import type { Logger } from '@fleetmq/shared';
-import type { Conditions, Finding } from '@fleetmq/shared/internal';
+import type { Conditions, Finding, Logger } from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 
 interface WatchedGateway {

@@ -5,9 +5,18 @@
 import { NodeConditionService, type ReportConditionsResponse } from '@fleetmq/gen/controller/node_conditions';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { LaneTransport } from '@fleetmq/rpc';
-import { conditionToProto, reportedMax } from '@fleetmq/rpc/internal';
-import { apiVersion, type Clock, type Logger, type Random, randomId, type Timers } from '@fleetmq/shared';
-import { type Conditions, type Finding, SupervisedTask } from '@fleetmq/shared/internal';
+import { conditionToProto, reportedMax } from '@fleetmq/rpc';
+import {
+  apiVersion,
+  type Clock,
+  type Conditions,
+  type Finding,
+  type Logger,
+  type Random,
+  randomId,
+  SupervisedTask,
+  type Timers,
+} from '@fleetmq/shared';
 import { type ClockOffset, clockOffset, skewFindings } from '../../domain/clock-skew.ts';
 import { callNodes, lacksLeader, noControllerLeader, nodesOf, nodeTimeoutMs, type Outcome } from './nodes.ts';
 

@@ -4,9 +4,9 @@
  */
 
 import type { Subject } from '@fleetmq/security';
-import { ownerOf } from '@fleetmq/security/internal';
+import { ownerOf } from '@fleetmq/security';
+import type { LimitLog } from '@fleetmq/shared';
 import { type DomainError, Semaphore } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
 import type { Location } from '../../domain/locate.ts';
 import type { MessageContext } from '../messages/calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';

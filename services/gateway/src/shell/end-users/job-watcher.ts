@@ -6,8 +6,8 @@
 import { type JobPosition, QueueService } from '@fleetmq/gen/client/queue';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { ownCallValues } from '@fleetmq/security/gate';
+import type { LimitLog } from '@fleetmq/shared';
 import { jobsPerCallMax, type Random, randomId } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 

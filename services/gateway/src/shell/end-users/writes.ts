@@ -5,9 +5,8 @@
 
 import type { ContextValues } from '@connectrpc/connect';
 import type { Subject } from '@fleetmq/security';
-import { rightsOf } from '@fleetmq/security/gate';
-import { valuesForWriting } from '@fleetmq/security/gate/internal';
-import { scopedId } from '@fleetmq/security/login/internal';
+import { rightsOf, valuesForWriting } from '@fleetmq/security/gate';
+import { scopedId } from '@fleetmq/security/login';
 import { partitionOfKey } from '@fleetmq/shared';
 import { type Author, keysOf, stampHeaders, stampPublication } from '../../domain/end-users/authorship.ts';
 import { invalid, type Publication, type Receipt } from '../../domain/messages/publish.ts';

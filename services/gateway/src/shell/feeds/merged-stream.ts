@@ -7,10 +7,20 @@
  */
 
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { budgetFull, buffersOf, discardMessage, type OnLeft, type Push, pushKey, sizeOf } from '@fleetmq/rpc/internal';
+import { budgetFull, buffersOf, discardMessage, type OnLeft, type Push, pushKey, sizeOf } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
-import { assert, DomainError, pause, Ring, type Timer, type Timers, whenAborted } from '@fleetmq/shared';
-import { type Claim, feedsPerStreamMax, nextSlice } from '@fleetmq/shared/internal';
+import {
+  assert,
+  type Claim,
+  DomainError,
+  feedsPerStreamMax,
+  nextSlice,
+  pause,
+  Ring,
+  type Timer,
+  type Timers,
+  whenAborted,
+} from '@fleetmq/shared';
 import type { Budgets } from '../budgets.ts';
 
 export interface Feeds {

@@ -2,9 +2,8 @@
 
 import { toBinary } from '@bufbuild/protobuf';
 import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
-import { FetchResponseField, OpenFeedsResponseField } from '@fleetmq/gen/internal';
-import { messageLength, type RawMessage, toErrorResponse } from '@fleetmq/rpc';
-import { piecesOf } from '@fleetmq/rpc/internal';
+import { FetchResponseField, OpenFeedsResponseField } from '@fleetmq/gen/fields';
+import { messageLength, piecesOf, type RawMessage, toErrorResponse } from '@fleetmq/rpc';
 import { concatBytes, type DomainError, visitFields, WireReader, WireWriter } from '@fleetmq/shared';
 
 /** The most that `encodeFeedMessage` adds to a response. */

@@ -5,7 +5,7 @@
  */
 
 import { type FetchBatchRequest, FetchBatchRequestSchema } from '@fleetmq/gen/client/consumer';
-import { FetchBatchResponseField } from '@fleetmq/gen/internal';
+import { FetchBatchResponseField } from '@fleetmq/gen/fields';
 import { type CursorEntry, decodeCursor, encodeCursor, type TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawMessage } from '@fleetmq/rpc';

@@ -13,8 +13,7 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { storedInflationLimits } from '@fleetmq/record';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
-import { chunksOf, DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
-import { runningMs } from '@fleetmq/shared/internal';
+import { chunksOf, DomainError, isDomainError, type Lease, runningMs, whenAborted } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import {
   type Failure,

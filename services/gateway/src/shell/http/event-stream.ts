@@ -9,7 +9,7 @@ import type { OutgoingHttpHeaders } from 'node:http';
 import { codeToHttpStatus } from '@connectrpc/connect/protocol-connect';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import type { CallEnvironment, ConnectParts, RawMessage, ServiceRoutes } from '@fleetmq/rpc';
-import { type Ending, headerReader, streamHeaders, WebCall, type WebProtocol } from '@fleetmq/rpc/internal';
+import { type Ending, headerReader, streamHeaders, WebCall, type WebProtocol } from '@fleetmq/rpc';
 import { assert, type DomainError, statusOf } from '@fleetmq/shared';
 import type { FastifyInstance } from 'fastify';
 import {

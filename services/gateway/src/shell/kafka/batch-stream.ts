@@ -2,7 +2,7 @@
 
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
-import { ProduceRequestField, ProduceResponseField } from '@fleetmq/gen/internal';
+import { ProduceRequestField, ProduceResponseField } from '@fleetmq/gen/fields';
 import {
   concatBytes,
   DomainError,
@@ -20,8 +20,8 @@ import {
   WireWriter,
   whenAborted,
   writeText,
+  writeTopicPartition,
 } from '@fleetmq/shared';
-import { writeTopicPartition } from '@fleetmq/shared/internal';
 import { produceStream } from '../produce/produce-stream.ts';
 import type { KafkaSession } from './session.ts';
 

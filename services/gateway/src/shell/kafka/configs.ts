@@ -9,8 +9,7 @@ import type {
   DescribeConfigsResponse,
   IncrementalAlterConfigsRequest,
 } from '@fleetmq/kafka/messages';
-import { replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
-import { authorityOf, keepsSegments } from '@fleetmq/metadata/internal';
+import { authorityOf, keepsSegments, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, isTopicName } from '@fleetmq/shared';
 import { createsAutomatically } from './auto-create.ts';
 import type { Handler, KafkaCall, KafkaSession } from './session.ts';

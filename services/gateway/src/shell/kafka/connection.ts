@@ -24,10 +24,8 @@ import {
   SaslAuthenticate,
   SaslHandshake,
 } from '@fleetmq/kafka/messages';
-import { type KafkaSocket, messageLength } from '@fleetmq/rpc';
-import { budgetFull, slicesOf, uncountedBytesMax } from '@fleetmq/rpc/internal';
-import { DomainError, pause } from '@fleetmq/shared';
-import { type Claim, LimitExceeded, runningMs } from '@fleetmq/shared/internal';
+import { budgetFull, type KafkaSocket, messageLength, slicesOf, uncountedBytesMax } from '@fleetmq/rpc';
+import { type Claim, DomainError, LimitExceeded, pause, runningMs } from '@fleetmq/shared';
 import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';

@@ -1,5 +1,5 @@
 /** Serves the entries of a request that each need a call of their own, within one deadline and one memory budget. */
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently } from '@fleetmq/shared';
 import { type KafkaCall, timeoutDefaultMs } from './session.ts';
 
 const concurrency = 8;

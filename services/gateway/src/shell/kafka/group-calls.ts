@@ -10,11 +10,16 @@ import {
   failureOf,
   KafkaError,
 } from '@fleetmq/kafka';
-import { type AclOperation, groupsTopic, hasLevel, kafkaParityLevel, partitionOfId } from '@fleetmq/metadata';
-import { longIdsLevel } from '@fleetmq/metadata/internal';
+import {
+  type AclOperation,
+  groupsTopic,
+  hasLevel,
+  kafkaParityLevel,
+  longIdsLevel,
+  partitionOfId,
+} from '@fleetmq/metadata';
 import { peerHost, type Rights } from '@fleetmq/security';
-import { isDomainError } from '@fleetmq/shared';
-import { coordinatedIdFault } from '@fleetmq/shared/internal';
+import { coordinatedIdFault, isDomainError } from '@fleetmq/shared';
 import type { KafkaCall, KafkaSession } from './session.ts';
 
 export const groupErrors: ErrorTable = {

@@ -16,7 +16,7 @@ import {
 } from '@fleetmq/kafka';
 import type { ProduceRequest, ProduceResponse } from '@fleetmq/kafka/messages';
 import { effectiveTopicConfig, type TopicConfig, type TopicImage } from '@fleetmq/metadata';
-import { headersMaxOf, transcodingLimitsOf } from '@fleetmq/record/internal';
+import { headersMaxOf, transcodingLimitsOf } from '@fleetmq/record';
 import type { Caller, Rights } from '@fleetmq/security';
 import {
   DomainError,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
-import { MessageBudget } from '@fleetmq/shared/internal';
+import { MessageBudget } from '@fleetmq/shared';
 import { HandClock } from '@fleetmq/shared/testing';
 import { ReadAheads } from './read-aheads.ts';
 

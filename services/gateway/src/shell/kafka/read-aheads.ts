@@ -4,8 +4,7 @@
  *
  * Invariant: the buffers of a read are released only after it has ended, and never after a fetch has taken them.
  */
-import type { Lease, Timer, Timers } from '@fleetmq/shared';
-import type { Claim, MessageBudget } from '@fleetmq/shared/internal';
+import type { Claim, Lease, MessageBudget, Timer, Timers } from '@fleetmq/shared';
 
 const keptMs = 1_000;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryBudget } from '@fleetmq/shared/internal';
+import { MemoryBudget } from '@fleetmq/shared';
 import { freeBytes, MemoryAccount, RequestMemory } from './request-memory.ts';
 
 const mebibyte = 2 ** 20;

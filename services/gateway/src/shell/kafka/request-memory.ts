@@ -5,8 +5,7 @@
  * others for at most two calls of `relieve`. Its bytes then move to a reserve of the same size, and if that overflows,
  * the connections that have the most in it are closed.
  */
-import { whenAborted } from '@fleetmq/shared';
-import { MemoryBudget, type MemoryShare } from '@fleetmq/shared/internal';
+import { MemoryBudget, type MemoryShare, whenAborted } from '@fleetmq/shared';
 
 /** This much of each connection is not counted, so heartbeats and fetches neither wait nor make others wait. */
 export const freeBytes: number = 64 * 1024;

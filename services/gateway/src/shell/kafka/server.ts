@@ -8,8 +8,7 @@
 import { BudgetExceeded, type TranscodingPorts } from '@fleetmq/kafka';
 import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
 import type { KafkaSocket } from '@fleetmq/rpc';
-import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
-import { memoryBudgetLimit, memoryBudgetText } from '@fleetmq/shared/internal';
+import { isDomainError, type Logger, memoryBudgetLimit, memoryBudgetText, type Timer } from '@fleetmq/shared';
 import { type BrokerAddress, KafkaBrokers, soleNodeId } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';

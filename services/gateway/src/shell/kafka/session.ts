@@ -26,8 +26,16 @@ import type { MetadataImage } from '@fleetmq/metadata';
 import type { KafkaSocket, RawContext } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
-import { concatBytes, DomainError, errorName, type Lease, type Logger, type TopicPartitionName } from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import {
+  concatBytes,
+  DomainError,
+  errorName,
+  type Lease,
+  type Logger,
+  nextSlice,
+  StepMeter,
+  type TopicPartitionName,
+} from '@fleetmq/shared';
 import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import { isKnown } from '../../domain/locate.ts';
 import type { Result } from '../../wire/entries.ts';

@@ -1,12 +1,12 @@
 /** Transcodes a produced batch within the limits of its topic. A large one waits for memory before it is decompressed in full. */
+
+import type { FromKafkaOptions } from '@fleetmq/kafka';
 import { fromKafkaBatch, type KafkaBatch } from '@fleetmq/kafka';
-import type { FromKafkaOptions } from '@fleetmq/kafka/internal';
 import type { TopicConfig } from '@fleetmq/metadata';
-import { storedInflationLimits } from '@fleetmq/record';
-import { ordinaryBytesMax, transcodingLimitsOf } from '@fleetmq/record/internal';
+import { ordinaryBytesMax, storedInflationLimits, transcodingLimitsOf } from '@fleetmq/record';
+import type { Claim } from '@fleetmq/shared';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import type { Claim } from '@fleetmq/shared/internal';
-import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
+import { collectIfScarce } from '@fleetmq/shared/node';
 import type { KafkaSession } from './session.ts';
 
 export interface Transcoded {

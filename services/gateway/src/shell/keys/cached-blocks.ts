@@ -2,8 +2,7 @@
  * The blocks that the feeds and scans have filled, which all readers of keys share. A block always tells truly where a key has no
  * records. Its values may have left the log since, so `KeyReader` checks their age.
  */
-import type { Logger, TopicId } from '@fleetmq/shared';
-import type { KeySelection, LimitLog } from '@fleetmq/shared/internal';
+import type { KeySelection, LimitLog, Logger, TopicId } from '@fleetmq/shared';
 import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
 import { type Block, type OpenBlock, SealedBlock } from '../../domain/keys/block.ts';
 import { BlockCache } from '../../domain/keys/block-cache.ts';

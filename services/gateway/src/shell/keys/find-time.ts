@@ -4,8 +4,7 @@
  * a later record. Unless keys were imported, that is the first record of each.
  */
 import { openBatch, viewRecords } from '@fleetmq/record';
-import { WireReader } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently, WireReader } from '@fleetmq/shared';
 import type { KeyedRecord } from '../../domain/keys/block.ts';
 import type { Found, Lookup, LookupRange } from '../../wire/key-lookup.ts';
 import type { LastOffsets, LastRequest } from '../../wire/keys.ts';

@@ -4,10 +4,10 @@
  */
 import type { TopicImage } from '@fleetmq/metadata';
 import type { QuotaClient, Rights } from '@fleetmq/security';
+import { freezeRequest, isScoped, ownerOf } from '@fleetmq/security';
 import { type ClientAccess, callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
-import { freezeRequest, isScoped, ownerOf } from '@fleetmq/security/internal';
+import type { KeySelection } from '@fleetmq/shared';
 import { DomainError } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
 import { configOf } from '../../domain/topic-config.ts';
 import type { KeyRead } from '../../wire/keys.ts';
 import { type MessageContext, ownContext } from '../messages/calls.ts';

@@ -2,8 +2,14 @@
  * Takes one partition's new records from its follower, for all subscribers of its keys. It adds each record to its open block, and
  * tells only that key's subscribers, which then read it from there. So nothing is queued per subscriber, and a slow one delays no other.
  */
-import { assert, type DomainError, encodeTopicPartition } from '@fleetmq/shared';
-import { type KeySelection, nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import {
+  assert,
+  type DomainError,
+  encodeTopicPartition,
+  type KeySelection,
+  nextSlice,
+  StepMeter,
+} from '@fleetmq/shared';
 import { isErasable, valueAgeMaxMs } from '../../domain/cache-age.ts';
 import { blockBytesMax, type KeyedRecord, OpenBlock } from '../../domain/keys/block.ts';
 import type { SubscriberMap } from '../../domain/keys/subscriber-map.ts';

@@ -1,8 +1,16 @@
 /** A gateway's state for reads by key: the cached blocks, and the feeds and subscribers of each topic in use. */
 
 import type { TopicImage } from '@fleetmq/metadata';
-import { assert, DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
-import { type LimitLog, type MemoryBudget, Pacer } from '@fleetmq/shared/internal';
+import {
+  assert,
+  DomainError,
+  type LimitLog,
+  type Logger,
+  type MemoryBudget,
+  Pacer,
+  type Timer,
+  type TopicId,
+} from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 import { callsOf } from '../../domain/call-shares.ts';
 import { SubscriberMap } from '../../domain/keys/subscriber-map.ts';

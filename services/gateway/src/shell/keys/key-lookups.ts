@@ -3,9 +3,9 @@
  * A broker before 0.6.0 has no index, and is not asked again for a while.
  */
 import { KeyIndexService } from '@fleetmq/gen/broker/keys';
-import { ordinaryBytesMax } from '@fleetmq/record/internal';
+import { ordinaryBytesMax } from '@fleetmq/record';
 import { DomainError, isDomainError, Semaphore } from '@fleetmq/shared';
-import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
+import { collectIfScarce } from '@fleetmq/shared/node';
 import type { Leader } from '../../domain/locate.ts';
 import { configOf } from '../../domain/topic-config.ts';
 import { encodeLookup, type Found, type Lookup, type LookupRange, readLookupResults } from '../../wire/key-lookup.ts';

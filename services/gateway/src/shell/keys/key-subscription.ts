@@ -3,8 +3,15 @@
  * neither other users' records nor other partitions cost it anything.
  */
 
-import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
-import { type KeySelection, nextSlice, type Pacer } from '@fleetmq/shared/internal';
+import {
+  assert,
+  DomainError,
+  type KeySelection,
+  nextSlice,
+  type Pacer,
+  type Timer,
+  whenAborted,
+} from '@fleetmq/shared';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import { nextHeartbeatAtMs } from '../../domain/heartbeat-time.ts';
 import type { Block, KeyedRecord } from '../../domain/keys/block.ts';

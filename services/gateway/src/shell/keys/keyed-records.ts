@@ -1,8 +1,7 @@
 /** Opens fetched batches for readers of keys. */
-import { openBatch } from '@fleetmq/record';
+import { openBatch, singleRecordsOf } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { singleRecordsOf } from '@fleetmq/record/internal';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { toLatin1 } from '@fleetmq/shared';
 import type { KeyedRecord } from '../../domain/keys/block.ts';
 import type { FetchedLog } from '../follow/log-reads.ts';
 

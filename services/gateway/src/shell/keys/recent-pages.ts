@@ -3,8 +3,7 @@
  * their indexes answer without reading the log. So a page never lacks an acknowledged record, and never has an erased or deleted one.
  */
 import type { TopicImage } from '@fleetmq/metadata';
-import { concatBytes } from '@fleetmq/shared';
-import { ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
+import { concatBytes, ordinaryBufferBytesMax } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import { NewestPage, type PlacedRecord } from '../../domain/keys/newest.ts';

@@ -4,6 +4,7 @@ import { type BulkLoadRequest, BulkLoadRequestSchema, type LoadChunkRequest } fr
 import type { RawContext } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
 import {
+  afterRunning,
   type Checksum,
   type Clock,
   concatBytes,
@@ -13,7 +14,6 @@ import {
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { afterRunning } from '@fleetmq/shared/internal';
 import type { Chunk } from '../../domain/load/input.ts';
 import { InputFault, invalid } from '../../domain/load/rows.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';

@@ -5,8 +5,8 @@
 
 import { isInternalTopic, partitionAclsLevel, requireLevel, type TopicImage } from '@fleetmq/metadata';
 import { callerOf, ownCallValues, rightsOf } from '@fleetmq/security/gate';
-import { DomainError } from '@fleetmq/shared';
 import {
+  DomainError,
   LimitExceeded,
   type LimitLog,
   type MemoryBudget,
@@ -14,7 +14,7 @@ import {
   memoryBudgetLimit,
   memoryBudgetText,
   runningMs,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { checkSpec } from '../../domain/load/spec.ts';
 import { type LoadCall, LoadSession, type SessionDeps } from './session.ts';
 

@@ -14,8 +14,7 @@ import { type Evaluator, evaluateKeys } from '@fleetmq/query';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { readNdjsonRow } from '@fleetmq/record/rows';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
-import { chunksOf, concatBytes, DomainError } from '@fleetmq/shared';
-import { inSlices, type Steps } from '@fleetmq/shared/internal';
+import { chunksOf, concatBytes, DomainError, inSlices, type Steps } from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 import { batchReader } from '../../domain/load/batches.ts';
 import {

@@ -7,15 +7,15 @@ import { QueueService } from '@fleetmq/gen/client/queue';
 import { effectiveQueueConfig } from '@fleetmq/metadata';
 import type { RecordHeader } from '@fleetmq/record';
 import { rightsOf } from '@fleetmq/security/gate';
-import { isDomainError } from '@fleetmq/shared';
 import {
+  isDomainError,
   ownerHeadersOf,
   ownerKeyHeader,
   parseStreamKey,
   type StreamedJob,
   streamPrefixOf,
   toLatin1,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { NewMessage, Publication, Receipt } from '../../domain/messages/publish.ts';
 import { askCoordinator } from '../routing/coordinator-calls.ts';

@@ -7,8 +7,7 @@
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { IdleMemberService } from '@fleetmq/gen/broker/idle_members';
-import { groupsTopic, hasLevel, partitionOfId } from '@fleetmq/metadata';
-import { idleMembersLevel } from '@fleetmq/metadata/internal';
+import { groupsTopic, hasLevel, idleMembersLevel, partitionOfId } from '@fleetmq/metadata';
 import { chunksOf, concatBytes, isDomainError } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import { encodeIdleMember, type IdleMemberName } from '../../wire/messages/idle-members.ts';

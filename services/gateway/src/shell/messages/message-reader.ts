@@ -6,10 +6,18 @@
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { type OpenBatch, openBatch } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import { isScoped } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
-import { isScoped } from '@fleetmq/security/internal';
-import { DomainError, isDomainError, type TopicId, whenAborted } from '@fleetmq/shared';
-import { atOnce, inSlices, type LimitLog, type MemoryBudget } from '@fleetmq/shared/internal';
+import {
+  atOnce,
+  DomainError,
+  inSlices,
+  isDomainError,
+  type LimitLog,
+  type MemoryBudget,
+  type TopicId,
+  whenAborted,
+} from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { GatewayConfig } from '../../config.ts';
 import { runExpiryMs } from '../../domain/cache-age.ts';

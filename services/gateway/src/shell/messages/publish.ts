@@ -5,13 +5,20 @@
 
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceBatchResponseSchema, type ProducePartitionResponse } from '@fleetmq/gen/client/producer';
-import { hasLevel, newestSchema, type TopicImage } from '@fleetmq/metadata';
-import { jobOptionsLevel, jobOrderLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, jobOptionsLevel, jobOrderLevel, newestSchema, type TopicImage } from '@fleetmq/metadata';
 import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
-import { chunksOf, concatBytes, DomainError, fromErrorResponse, type Random, type RecordError } from '@fleetmq/shared';
-import { inSlices, longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import {
+  chunksOf,
+  concatBytes,
+  DomainError,
+  fromErrorResponse,
+  inSlices,
+  longJobDelayMaxMs,
+  type Random,
+  type RecordError,
+} from '@fleetmq/shared';
 import { brokersInService } from '../../domain/locate.ts';
 import { type PlannedBatch, type Publication, planBatches, type Receipt } from '../../domain/messages/publish.ts';
 import { configOf } from '../../domain/topic-config.ts';

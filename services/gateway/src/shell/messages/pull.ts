@@ -3,8 +3,7 @@
  * read is a warning as long as others can, and otherwise the call's error.
  */
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
-import { isQueue, requireLevel } from '@fleetmq/metadata';
-import { extendLevel, sessionTimeoutLevel } from '@fleetmq/metadata/internal';
+import { extendLevel, isQueue, requireLevel, sessionTimeoutLevel } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';

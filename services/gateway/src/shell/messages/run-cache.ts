@@ -2,8 +2,7 @@
  * Keeps the messages that a Pull has read ahead, so that small calls within a large batch share one fetch and one
  * decompression. It is only a cache: any call can miss it, and all readers of a partition share it.
  */
-import { assert, type Clock } from '@fleetmq/shared';
-import { lruUser, type MemoryBudget } from '@fleetmq/shared/internal';
+import { assert, type Clock, lruUser, type MemoryBudget } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { MessageRun } from '../../domain/messages/page.ts';
 

@@ -3,13 +3,11 @@
  * with the cursor's request ID, so the coordinator gives a retry the jobs of a lost response.
  */
 import { type Job, JobState, type PollJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
-import { isQueue, queuesLevel, requireLevel } from '@fleetmq/metadata';
-import { jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { isQueue, jobUpdatesLevel, queuesLevel, requireLevel } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isThrottled } from '@fleetmq/security/gate';
-import { DomainError, jobResultBytesMax, type Random, toOffset, whenAborted } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { DomainError, jobResultBytesMax, mapConcurrently, type Random, toOffset, whenAborted } from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
 import {
   extended,

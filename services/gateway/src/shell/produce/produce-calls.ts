@@ -1,8 +1,7 @@
 /** Forwards Produce, ProduceBatch and Append to the leaders. Record bytes pass through unchanged. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { requireLevel } from '@fleetmq/metadata';
-import { unchangedKeysLevel } from '@fleetmq/metadata/internal';
+import { requireLevel, unchangedKeysLevel } from '@fleetmq/metadata';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';

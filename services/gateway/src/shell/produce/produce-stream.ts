@@ -9,19 +9,23 @@
  */
 
 import type { RawContext } from '@fleetmq/rpc';
-import { StreamRefusals } from '@fleetmq/rpc/internal';
+import { StreamRefusals } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import {
   type BackoffOptions,
+  BusyMap,
   backoffMs,
   DomainError,
+  endOfStream,
+  type PolledSource,
+  PolledStream,
   type Random,
+  ResponseOrder,
   Ring,
   type Timer,
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { BusyMap, endOfStream, type PolledSource, PolledStream, ResponseOrder } from '@fleetmq/shared/internal';
 import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
 import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
 import { type PipelinedRequest, ProducePipeline } from '../../domain/produce-pipeline.ts';

@@ -5,10 +5,19 @@
  */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { ProduceRequestField, ProduceResponseField } from '@fleetmq/gen/internal';
+import { ProduceRequestField, ProduceResponseField } from '@fleetmq/gen/fields';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/rpc';
-import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
-import { BusyMap, type ProduceResult, produceRequests, produceResponses } from '@fleetmq/shared/internal';
+import {
+  BusyMap,
+  DomainError,
+  fieldTag,
+  isDomainError,
+  type ProduceResult,
+  produceRequests,
+  produceResponses,
+  WireWriter,
+  wireVarint,
+} from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 

@@ -2,7 +2,7 @@
 
 import type { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { CompressionType } from '@fleetmq/gen/common/types';
-import { FetchPartitionResponseField } from '@fleetmq/gen/internal';
+import { FetchPartitionResponseField } from '@fleetmq/gen/fields';
 import { DomainError, isDomainError, readBytes, visitFields, WireReader } from '@fleetmq/shared';
 import type { FetchRange } from '../../domain/query/partition-scan.ts';
 import { fetchParamsOf, summarize } from '../../wire/fetch.ts';

@@ -1,7 +1,7 @@
 /** Delivers topic, leader and broker events to subscriptions. It tracks the metadata only while there are any. */
 
 import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 import { type ClusterChange, ClusterChanges } from '../../domain/query/cluster-changes.ts';
 
 type Listener = (change: ClusterChange) => void;

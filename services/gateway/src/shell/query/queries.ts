@@ -5,10 +5,10 @@
 
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { RawContext } from '@fleetmq/rpc';
+import { ownerOf } from '@fleetmq/security';
 import { type AccessGate, callerOf, isThrottled } from '@fleetmq/security/gate';
-import { ownerOf } from '@fleetmq/security/internal';
-import { DomainError, type Random } from '@fleetmq/shared';
 import {
+  DomainError,
   type Limit,
   LimitExceeded,
   type LimitLog,
@@ -16,7 +16,8 @@ import {
   type MemoryShare,
   memoryBudgetLimit,
   memoryBudgetText,
-} from '@fleetmq/shared/internal';
+  type Random,
+} from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 import { MetadataChanges } from './metadata-changes.ts';
 import type { QueryControl } from './query-control.ts';

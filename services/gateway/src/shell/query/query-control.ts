@@ -1,8 +1,7 @@
 /** Holds the caller's requests to a running query, which applies them between two results. */
 
 import type { RawContext } from '@fleetmq/rpc';
-import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
-import { runningMs } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, pause, runningMs, type Timers, whenAborted } from '@fleetmq/shared';
 
 /** How long a query that is paused or stopped, or a stream without a query, waits for its caller. */
 const idleMaxMs = 5 * 60_000;

@@ -3,7 +3,7 @@
 import { type AggregateRow, GroupTable, type Match, type QueryPlan } from '@fleetmq/query';
 import type { RawContext } from '@fleetmq/rpc';
 import type { TopicPartitionName } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 import { assertRecordFits } from '../../wire/oversized-result.ts';
 import { encodeQueryResponse, encodeResult, type QueryResponseInit } from '../../wire/query.ts';
 import { drained, type OpenCall, type Queries } from './queries.ts';

@@ -7,8 +7,7 @@
  */
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
-import { assert, DomainError, type Logger, type Timer } from '@fleetmq/shared';
-import { SupervisedTask, Waiters } from '@fleetmq/shared/internal';
+import { assert, DomainError, type Logger, SupervisedTask, type Timer, Waiters } from '@fleetmq/shared';
 import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
 import type { KeyedRecord } from '../../domain/keys/block.ts';
 import { type Row, SubjectRows } from '../../domain/keys/subject-rows.ts';

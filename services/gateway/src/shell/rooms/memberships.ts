@@ -8,7 +8,6 @@
 import type { AclOperation, TopicImage } from '@fleetmq/metadata';
 import type { RawContext } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
-import { rightsOf } from '@fleetmq/security/gate';
 import {
   grantedKeys,
   keysOutside,
@@ -16,9 +15,10 @@ import {
   memberGrantsFor,
   rowKeysFor,
   rowPrefixOf,
-} from '@fleetmq/security/internal';
+} from '@fleetmq/security';
+import { rightsOf } from '@fleetmq/security/gate';
+import type { KeySelection, LimitLog } from '@fleetmq/shared';
 import { DomainError, type Timer, type TopicId } from '@fleetmq/shared';
-import type { KeySelection, LimitLog } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import type { Row } from '../../domain/keys/subject-rows.ts';
 import { MemberTable, type MemberTableDeps } from './member-table.ts';

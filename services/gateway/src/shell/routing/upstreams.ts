@@ -5,10 +5,11 @@
  */
 
 import type { MetadataImage } from '@fleetmq/metadata';
-import { isOfRevokedSubject } from '@fleetmq/metadata/internal';
+import { isOfRevokedSubject } from '@fleetmq/metadata';
 import type { LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import type { LaneTransport, RawContext } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
+import type { MessageBudget } from '@fleetmq/shared';
 import {
   type BackoffOptions,
   type BrokerId,
@@ -24,7 +25,6 @@ import {
   type Timers,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import type { MessageBudget } from '@fleetmq/shared/internal';
 import type { OnWrite } from '@fleetmq/shared/node';
 import { spanOf } from '@fleetmq/telemetry';
 import { brokersInService, isKnown, type Leader, type Location, locate } from '../../domain/locate.ts';

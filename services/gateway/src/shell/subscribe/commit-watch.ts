@@ -2,8 +2,7 @@
  * Follows a group member's commits, which may reach the coordinator through any gateway or in a transaction. It asks the coordinator
  * often while records or a rebalance wait for a commit, about once a second otherwise, and never while everything is committed.
  */
-import { isDomainError } from '@fleetmq/shared';
-import { runningMs } from '@fleetmq/shared/internal';
+import { isDomainError, runningMs } from '@fleetmq/shared';
 import type { MemberPartitions } from '../../domain/member-partitions.ts';
 import { fetchCommitted, type MemberCalls } from '../routing/group-offsets.ts';
 import type { Upstreams } from '../routing/upstreams.ts';

@@ -2,9 +2,14 @@
  * One partition's result from a leader, which is passed on in portions. A batch that fits into a portion is sent as it is stored. Only
  * the others are opened and sliced, and their records are not decoded.
  */
-import { type OpenBatch, openBatchInBackground, readBatchHeader, storedInflationLimits } from '@fleetmq/record';
+import {
+  BatchSlices,
+  type OpenBatch,
+  openBatchInBackground,
+  readBatchHeader,
+  storedInflationLimits,
+} from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { BatchSlices } from '@fleetmq/record/internal';
 import type { PartitionResult } from '../../domain/subscription.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { joinResult, splitResult } from '../../wire/subscribe.ts';

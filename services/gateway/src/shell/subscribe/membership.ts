@@ -11,8 +11,15 @@ import { ConsumerService, type SubscribeRequest } from '@fleetmq/gen/client/cons
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
-import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
-import { type Conditions, runningClock, runningMs } from '@fleetmq/shared/internal';
+import {
+  type Conditions,
+  DomainError,
+  isDomainError,
+  type Random,
+  runningClock,
+  runningMs,
+  type TopicPartitionName,
+} from '@fleetmq/shared';
 import type { MemberPartitions } from '../../domain/member-partitions.ts';
 import type { MemberProgress } from '../../domain/member-progress.ts';
 import { stepAfter } from '../../domain/retry.ts';

@@ -1,8 +1,8 @@
 /** Reports a group member that has stopped committing, and says when it must leave its group (domain/member-progress.ts). */
 import type { GroupHeartbeatResponse, SubscribeRequest } from '@fleetmq/gen/client/consumer';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import type { Conditions } from '@fleetmq/shared';
 import { type Clock, DomainError } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
 import type { MemberPartitions } from '../../domain/member-partitions.ts';
 import type { MemberProgress, ProgressSample, Stall } from '../../domain/member-progress.ts';
 import type { CommitWatch } from './commit-watch.ts';

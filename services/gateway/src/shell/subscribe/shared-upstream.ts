@@ -20,9 +20,8 @@ import {
   type SubscribeRequest,
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
-import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
-import { BusyMap, Pacer } from '@fleetmq/shared/internal';
+import type { LimitLog } from '@fleetmq/shared';
+import { BusyMap, DomainError, isDomainError, Pacer, whenAborted } from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 import { readSubscribeResponse } from '../../wire/subscribe.ts';
 import { CountLimit } from '../count-limit.ts';

@@ -8,10 +8,9 @@ import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } fro
 import type { TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
-import { isEndedByServer } from '@fleetmq/rpc/internal';
+import { isEndedByServer } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
-import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
-import { runningClock } from '@fleetmq/shared/internal';
+import { type Checksum, DomainError, runningClock, toSafeInteger } from '@fleetmq/shared';
 import { deniedLocation } from '../../domain/locate.ts';
 import { MemberPartitions } from '../../domain/member-partitions.ts';
 import { MemberProgress } from '../../domain/member-progress.ts';

@@ -3,8 +3,7 @@
  * messages that the subscription has not taken yet, and requests the next one only when the queue is empty.
  */
 
-import type { DomainError, Lease } from '@fleetmq/shared';
-import type { Pacer } from '@fleetmq/shared/internal';
+import type { DomainError, Lease, Pacer } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import type { SubscribeResponse } from '../../wire/subscribe.ts';
 

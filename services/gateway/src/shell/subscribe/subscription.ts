@@ -15,15 +15,19 @@ import {
   type SubscribeRequest,
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
-import { FetchResponseField } from '@fleetmq/gen/internal';
+import { FetchResponseField } from '@fleetmq/gen/fields';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { uncountedBytesMax } from '@fleetmq/rpc/internal';
+import { uncountedBytesMax } from '@fleetmq/rpc';
+import { isScoped } from '@fleetmq/security';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
-import { isScoped } from '@fleetmq/security/internal';
+import type { Pacer } from '@fleetmq/shared';
 import {
+  BusySet,
   backoffMs,
   type Checksum,
+  type Claim,
+  type Conditions,
   chunksOf,
   DomainError,
   formatTopicPartition,
@@ -34,8 +38,6 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import type { Pacer } from '@fleetmq/shared/internal';
-import { BusySet, type Claim, type Conditions } from '@fleetmq/shared/internal';
 import { nextHeartbeatAtMs } from '../../domain/heartbeat-time.ts';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type PartitionResult, type Reader, SubscriptionState } from '../../domain/subscription.ts';

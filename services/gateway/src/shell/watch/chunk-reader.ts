@@ -7,8 +7,7 @@
 import { timestampMs } from '@bufbuild/protobuf/wkt';
 import type { Job } from '@fleetmq/gen/client/queue';
 import { effectiveQueueConfig, type TopicImage } from '@fleetmq/metadata';
-import { DomainError, topicReplaced, whenAborted } from '@fleetmq/shared';
-import { chunkIndexHeader, streamPrefixOf, toLatin1 } from '@fleetmq/shared/internal';
+import { chunkIndexHeader, DomainError, streamPrefixOf, toLatin1, topicReplaced, whenAborted } from '@fleetmq/shared';
 import { refOf } from '../../domain/messages/work.ts';
 import type { ChunkOrder, StreamRecord } from '../../domain/watch/chunk-order.ts';
 import type { ChunkCursor } from '../../domain/watch/feeds.ts';

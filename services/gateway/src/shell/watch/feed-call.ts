@@ -1,6 +1,6 @@
 /** What the feeds of one Watch share. A GetJob has the same. */
 import { type RawContext, streamsResponses } from '@fleetmq/rpc';
-import type { Claim } from '@fleetmq/shared/internal';
+import type { Claim } from '@fleetmq/shared';
 import type { Update } from '../../wire/watch/watch-response.ts';
 import type { Sending } from '../feeds/merged-stream.ts';
 import { type Account, accountOf } from '../keys/key-calls.ts';

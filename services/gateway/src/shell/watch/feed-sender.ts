@@ -1,5 +1,5 @@
 /** Sends the updates of one feed of a Watch, and remembers how far it has come, so that the feed can continue after a refusal. */
-import type { Claim } from '@fleetmq/shared/internal';
+import type { Claim } from '@fleetmq/shared';
 import type { WatchParams } from '../../wire/watch/requests.ts';
 import { responseTo, type Update } from '../../wire/watch/watch-response.ts';
 import { type MergedStream, pollBytesPerFeed, type Sending } from '../feeds/merged-stream.ts';

@@ -3,8 +3,7 @@
  * maximum age, a change of memberships, new partitions or a corrupt batch. Each time, the caller is authorized again.
  */
 import { UnreadableFrameError } from '@fleetmq/record';
-import { assert, DomainError } from '@fleetmq/shared';
-import { fromLatin1, nextSlice } from '@fleetmq/shared/internal';
+import { assert, DomainError, fromLatin1, nextSlice } from '@fleetmq/shared';
 import { heartbeatMs, type KeyRead, type KeyUpdate, maxAgeMs } from '../../wire/keys.ts';
 import { PlacedMessage } from '../../wire/watch/placed-message.ts';
 import type { PlacedErasure } from '../../wire/watch/responses.ts';

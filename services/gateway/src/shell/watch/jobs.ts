@@ -13,7 +13,7 @@ import {
 } from '@bufbuild/protobuf';
 import { type Job, JobPositionSchema, JobState, QueueService } from '@fleetmq/gen/client/queue';
 import { effectiveQueueConfig, type TopicImage } from '@fleetmq/metadata';
-import { endUserOf, requireJobKeys } from '@fleetmq/security/gate/internal';
+import { endUserOf, requireJobKeys } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
 import { refOf } from '../../domain/messages/work.ts';
 import { ChunkOrder } from '../../domain/watch/chunk-order.ts';

@@ -1,8 +1,8 @@
 /** Serves a Watch's feed of messages, and History, with the rules and subscriptions of KeyService. */
 import { storedInflationLimits } from '@fleetmq/record';
-import { requireKeyedTopic } from '@fleetmq/security/gate/internal';
-import { hasKeys } from '@fleetmq/security/internal';
-import { encodeHistoryCursor, type HistoryPosition } from '@fleetmq/shared/internal';
+import { hasKeys } from '@fleetmq/security';
+import { requireKeyedTopic } from '@fleetmq/security/gate';
+import { encodeHistoryCursor, type HistoryPosition } from '@fleetmq/shared';
 import type { MessageFeed } from '../../domain/watch/feeds.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { everyKey, type HistoryPage, type HistoryRequest, type KeyRead } from '../../wire/keys.ts';

@@ -3,10 +3,8 @@
  * checked again whenever the caller's membership may have changed.
  */
 import type { TopicImage } from '@fleetmq/metadata';
-import { rightsOf } from '@fleetmq/security/gate';
-import { endUserOf } from '@fleetmq/security/gate/internal';
-import { randomId } from '@fleetmq/shared';
-import { type Heartbeat, nextSlice, runningMs } from '@fleetmq/shared/internal';
+import { endUserOf, rightsOf } from '@fleetmq/security/gate';
+import { type Heartbeat, nextSlice, randomId, runningMs } from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
 import type { RoomFeed, TabState } from '../../domain/watch/feeds.ts';
 import { changeOf, Seat } from '../../domain/watch/seat.ts';

@@ -4,26 +4,24 @@
  * the watcher who opens it for loading it.
  */
 import type { TopicImage } from '@fleetmq/metadata';
-import { erases } from '@fleetmq/record/internal';
+import { erases } from '@fleetmq/record';
 import { toDomainError } from '@fleetmq/rpc';
 import {
   type Checksum,
   type Clock,
   DomainError,
-  type Logger,
-  type Timer,
-  type Timers,
-  topicReplaced,
-} from '@fleetmq/shared';
-import {
   type KeySelection,
+  type Logger,
   Roster,
   runningMs,
   subjectHeader,
+  type Timer,
+  type Timers,
   toLatin1,
+  topicReplaced,
   ttlMaxMs,
   Waiters,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import type { Seat } from '../../domain/watch/seat.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { type PlacedMessage, sizeOfAll } from '../../wire/watch/placed-message.ts';

@@ -3,15 +3,18 @@
  * those whose streams have ended. A gateway that stops writes no leaves, because its pages come back through another.
  */
 import type { TopicImage } from '@fleetmq/metadata';
-import { chunksOf, DomainError, partitionOfKey, randomId } from '@fleetmq/shared';
 import {
   type Conditions,
+  chunksOf,
+  DomainError,
   type Heartbeat,
+  partitionOfKey,
   presenceHeartbeatMs,
+  randomId,
   runningMs,
   SupervisedTask,
   subjectHeader,
-} from '@fleetmq/shared/internal';
+} from '@fleetmq/shared';
 import type { NewMessage } from '../../domain/messages/publish.ts';
 import { graceMs, type Seat } from '../../domain/watch/seat.ts';
 import type { Account } from '../keys/key-calls.ts';

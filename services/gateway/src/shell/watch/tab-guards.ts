@@ -3,18 +3,20 @@
  * then no longer allowed to leave. A guard lasts as long as the heartbeat that started it, and must start only after that is stored.
  */
 import type { Caller } from '@fleetmq/security';
+import { isSubjectRevoked, revocationKeyOf } from '@fleetmq/security';
 import { callerOf } from '@fleetmq/security/gate';
-import { isSubjectRevoked, revocationKeyOf } from '@fleetmq/security/internal';
-import { isDomainError, pause, whenAborted } from '@fleetmq/shared';
 import {
   afterRunning,
   deferred,
   type Heartbeat,
+  isDomainError,
   nextSlice,
   parseHeartbeat,
+  pause,
   subjectHeader,
   ttlMaxMs,
-} from '@fleetmq/shared/internal';
+  whenAborted,
+} from '@fleetmq/shared';
 import type { Publication } from '../../domain/messages/publish.ts';
 import { graceMs } from '../../domain/watch/seat.ts';
 import { type MessageContext, ownContext, within } from '../messages/calls.ts';

@@ -9,8 +9,7 @@
 
 import { base64Encode } from '@bufbuild/protobuf/wire';
 import { cursorEntriesMax } from '@fleetmq/metadata';
-import { type Checksum, readText, type WireReader, WireWriter } from '@fleetmq/shared';
-import { inlineTextField } from '@fleetmq/shared/internal';
+import { type Checksum, inlineTextField, readText, type WireReader, WireWriter } from '@fleetmq/shared';
 import type { Position, PullCursor } from '../../domain/messages/cursor.ts';
 import { cursorVersions, decodeCursor } from './cursor-frame.ts';
 

@@ -1,5 +1,5 @@
 /** Encodes a KeepMembersRequest. A member is encoded once, because it is sent in every round of its wait. */
-import { IdleMemberField, KeepMembersRequestField } from '@fleetmq/gen/internal';
+import { IdleMemberField, KeepMembersRequestField } from '@fleetmq/gen/fields';
 import { WireWriter } from '@fleetmq/shared';
 
 export interface IdleMemberName {

@@ -1,5 +1,5 @@
 /** Encodes stored records as PulledMessages. Stubs reject a string that is not UTF-8, so such bytes get another field. */
-import { PulledMessageField, PullResponseField, RawHeaderField } from '@fleetmq/gen/internal';
+import { PulledMessageField, PullResponseField, RawHeaderField } from '@fleetmq/gen/fields';
 import {
   type OpenBatch,
   type RecordHeader,
@@ -8,8 +8,7 @@ import {
   viewRecords,
   writeTimestamp,
 } from '@fleetmq/record';
-import { isDomainError, WireWriter } from '@fleetmq/shared';
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { isDomainError, StepMeter, type Steps, WireWriter } from '@fleetmq/shared';
 import type { MessageRun } from '../../domain/messages/page.ts';
 
 export interface RunRequest {

@@ -9,7 +9,7 @@ import {
   PublishResponseField,
   RawHeaderField,
   ReceiptField,
-} from '@fleetmq/gen/internal';
+} from '@fleetmq/gen/fields';
 import { compareText } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RecordHeader } from '@fleetmq/record';
@@ -23,12 +23,13 @@ import {
   readFields,
   readMessage,
   readTimestampMs,
+  StepMeter,
+  type Steps,
   text,
   WireReader,
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
 import {
   atMessage,
   invalid,

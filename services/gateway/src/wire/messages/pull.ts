@@ -2,8 +2,8 @@
 
 import { create } from '@bufbuild/protobuf';
 import { OffsetBoundary, type StartPosition, StartPositionSchema } from '@fleetmq/gen/client/consumer';
+import { PullResponseField } from '@fleetmq/gen/fields';
 import { type PullRequest, PullRequestSchema, Start } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { PullResponseField } from '@fleetmq/gen/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { type Checksum, WireWriter, writeBool } from '@fleetmq/shared';
 import type { PullCursor } from '../../domain/messages/cursor.ts';

@@ -8,8 +8,7 @@
  */
 
 import { base64Encode } from '@bufbuild/protobuf/wire';
-import { type Checksum, jobsPerCallMax, readText, type WireReader, WireWriter } from '@fleetmq/shared';
-import { inlineTextField } from '@fleetmq/shared/internal';
+import { type Checksum, inlineTextField, jobsPerCallMax, readText, type WireReader, WireWriter } from '@fleetmq/shared';
 import { type CursorJob, extensionsMax, requestIdRange, type WorkCursor } from '../../domain/messages/work.ts';
 import { cursorVersions, decodeCursor } from './cursor-frame.ts';
 

@@ -4,6 +4,7 @@ import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Duration, timestampMs } from '@bufbuild/protobuf/wkt';
 import type { PollJobsResponse } from '@fleetmq/gen/client/queue';
 import { type Job, JobOutcome, type JobReportSchema } from '@fleetmq/gen/client/queue';
+import { WorkJobField, WorkResponseField } from '@fleetmq/gen/fields';
 import {
   type FailedJob,
   type JobProgress,
@@ -13,10 +14,19 @@ import {
   WorkRequestSchema,
   WorkResponseSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { WorkJobField, WorkResponseField } from '@fleetmq/gen/internal';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
-import { type Checksum, jobDelayHeader, jobIdHeader, jobsPerCallMax, toOffset, WireWriter } from '@fleetmq/shared';
-import { jobProgressBytesMax, longJobDelayMaxMs, scopedIdHeader, streamKeyOf } from '@fleetmq/shared/internal';
+import {
+  type Checksum,
+  jobDelayHeader,
+  jobIdHeader,
+  jobProgressBytesMax,
+  jobsPerCallMax,
+  longJobDelayMaxMs,
+  scopedIdHeader,
+  streamKeyOf,
+  toOffset,
+  WireWriter,
+} from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
 import { type ListedJob, type Outcome, type Report, refOf, type WorkCursor } from '../../domain/messages/work.ts';
 import { decodeRequest } from '../decode-request.ts';

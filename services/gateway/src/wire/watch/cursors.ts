@@ -8,13 +8,13 @@
  */
 
 import { cursorEntriesMax } from '@fleetmq/metadata';
-import { toSafeInteger } from '@fleetmq/shared';
 import {
   decodeHistoryCursor,
   encodeHistoryCursor,
   type HistoryPosition,
   isHistoryCursor,
-} from '@fleetmq/shared/internal';
+  toSafeInteger,
+} from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
 import type { ChunkCursor } from '../../domain/watch/feeds.ts';
 import type { HistoryPage, HistoryRequest } from '../keys.ts';

@@ -3,7 +3,7 @@
  * must mean the same as `writeMessageFields`, and a test compares the two.
  */
 import type { RecordHeader, RecordView } from '@fleetmq/record';
-import { encodeJsonString, longJsonLength } from '@fleetmq/shared/internal';
+import { encodeJsonString, longJsonLength } from '@fleetmq/shared';
 
 interface Placed {
   readonly partition: number;

@@ -1,8 +1,8 @@
 /** A message of Watch or History. It keeps its encodings, so that all who are sent it share them. */
-import { PulledMessageField } from '@fleetmq/gen/internal';
+import { PulledMessageField } from '@fleetmq/gen/fields';
 import type { RecordView } from '@fleetmq/record';
+import type { SharedResponse } from '@fleetmq/shared';
 import { encodeMs, WireWriter } from '@fleetmq/shared';
-import type { SharedResponse } from '@fleetmq/shared/internal';
 import { writeMessageFields } from '../messages/message-run.ts';
 import { messageJson } from './message-json.ts';
 

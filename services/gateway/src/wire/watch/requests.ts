@@ -11,8 +11,7 @@ import {
   WatchRequestSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import { isDomainError, jobIdBytesMax } from '@fleetmq/shared';
-import { type KeySelection, stateLengthMax } from '@fleetmq/shared/internal';
+import { isDomainError, jobIdBytesMax, type KeySelection, stateLengthMax } from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
 import type { JobQuery, TabState, WatchedFeed } from '../../domain/watch/feeds.ts';
 import { decodeRequest } from '../decode-request.ts';

@@ -2,6 +2,7 @@
 
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Job, JobState as QueueState } from '@fleetmq/gen/client/queue';
+import { MessageHistoryField } from '@fleetmq/gen/fields';
 import {
   CancelJobResponseSchema,
   FeedUpdateSchema,
@@ -9,11 +10,8 @@ import {
   JobState,
   type JobStatusSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { MessageHistoryField } from '@fleetmq/gen/internal';
-import { viewRecords } from '@fleetmq/record';
-import { type Erasure, erasureOf } from '@fleetmq/record/internal';
-import { assert, boundText, type DomainError, WireWriter } from '@fleetmq/shared';
-import { encodeHistoryCursor, SharedResponse } from '@fleetmq/shared/internal';
+import { type Erasure, erasureOf, viewRecords } from '@fleetmq/record';
+import { assert, boundText, type DomainError, encodeHistoryCursor, SharedResponse, WireWriter } from '@fleetmq/shared';
 import { refOf } from '../../domain/messages/work.ts';
 import { type HistoryPage, openFrame } from '../keys.ts';
 import { isText } from '../messages/message-run.ts';

@@ -3,10 +3,9 @@
  * format. Others still share the encodings of its messages.
  */
 import { fromBinary, toJsonString } from '@bufbuild/protobuf';
+import { ChunksField, FeedUpdateField, WatchResponseField } from '@fleetmq/gen/fields';
 import { FeedUpdateSchema } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { ChunksField, FeedUpdateField, WatchResponseField } from '@fleetmq/gen/internal';
-import { assert, WireWriter } from '@fleetmq/shared';
-import { SharedResponse } from '@fleetmq/shared/internal';
+import { assert, SharedResponse, WireWriter } from '@fleetmq/shared';
 import { fieldHeader } from '../entries.ts';
 import { isText } from '../messages/message-run.ts';
 import { bytesJson, textJson } from './message-json.ts';

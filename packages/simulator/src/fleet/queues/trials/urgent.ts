@@ -3,7 +3,7 @@
  * priority from the next page. storage-checks.ts judges each lease.
  */
 import type { CreateQueueOptions, Job } from '@fleetmq/client';
-import { pageOffsets } from '@fleetmq/coordinator/internal';
+import { pageOffsets } from '@fleetmq/coordinator';
 import { withoutFrames } from '../workers.ts';
 import { ignoreErrors, Trial } from './trial.ts';
 

@@ -10,8 +10,7 @@
 import { LocationNoteSchema } from '@fleetmq/gen/broker/archive';
 import { hasLevel, isTiered, tieringLevel } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { DomainError, isDomainError } from '@fleetmq/shared';
-import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { DomainError, isDomainError, SupervisedTask, type Supervision } from '@fleetmq/shared';
 import { type Heartbeat, mayBeRunning, silenceMs } from '../../../domain/backup/heartbeats.ts';
 import {
   afterStart,

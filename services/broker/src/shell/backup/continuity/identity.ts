@@ -13,8 +13,7 @@ import {
   ArchiveOriginSchema,
   type RestorePlan,
 } from '@fleetmq/gen/broker/archive';
-import { type ClusterOrigin, compareText, type MetadataSnapshotImage } from '@fleetmq/metadata';
-import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
+import { backupRestoreIdOf, type ClusterOrigin, compareText, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import { Lineages } from '../../../domain/backup/lineage.ts';
 import type { Archive } from '../../store/archive.ts';

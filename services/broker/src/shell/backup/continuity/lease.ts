@@ -14,9 +14,9 @@ import {
   pause,
   type Random,
   randomId,
+  SupervisedTask,
   type Timers,
 } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
 import {
   type Claim,
   type ClaimState,

@@ -4,8 +4,7 @@
  * has made its own copies. The cluster that owns the objects is called the lender.
  */
 import type { RemoteLog } from '@fleetmq/metadata';
-import { DomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { DomainError, mapConcurrently } from '@fleetmq/shared';
 import { formatPoint, type PointName } from '../../../domain/backup/names.ts';
 import { keyOf, type PartitionRef } from '../../../domain/backup/position.ts';
 import { borrowedSpans } from '../../../domain/tiering/borrowing.ts';

@@ -4,11 +4,10 @@
  * detect one. The backup's status reports the task's `problem`.
  */
 
-import { hasLevel } from '@fleetmq/metadata';
-import { backupRestoreIdOf, correctedClockLevel } from '@fleetmq/metadata/internal';
+import { backupRestoreIdOf, correctedClockLevel, hasLevel } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { Clock, Logger } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { SupervisedTask } from '@fleetmq/shared';
 import { BoundedWall } from '../../../domain/bounded-wall.ts';
 import { expiryPeriodMs } from '../../../domain/removal-lag.ts';
 import type { Archive } from '../../store/archive.ts';

@@ -2,8 +2,7 @@
  * Writes the remarks in a plan's `notes` field, which warn an operator of what the restore will lack or do. They never
  * change what is restored.
  */
-import { effectiveTopicConfig, isTiered } from '@fleetmq/metadata';
-import { isBackedUp } from '@fleetmq/metadata/internal';
+import { effectiveTopicConfig, isBackedUp, isTiered } from '@fleetmq/metadata';
 import type { Range } from '../../../domain/backup/position.ts';
 import { type ClusterBackup, formatTime, type Stores } from '../catalog.ts';
 import type { NamedSource } from './cut-finder.ts';

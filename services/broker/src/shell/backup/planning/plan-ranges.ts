@@ -3,6 +3,7 @@
  * copied), and which the backup lacks.
  */
 import {
+  borrowingLevel,
   effectiveTopicConfig,
   hasLevel,
   isQueue,
@@ -10,7 +11,6 @@ import {
   normalizeTopicConfig,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { borrowingLevel } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { afterRemote, keyOf, neverComplete, type Range, withNewestCopies } from '../../../domain/backup/position.ts';
 import { sourceOf } from '../../../domain/backup/window.ts';

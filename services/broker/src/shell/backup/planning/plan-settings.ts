@@ -3,16 +3,17 @@ import type { ArchiveMetadata, ArchiveTopic, RestorePlan } from '@fleetmq/gen/br
 import {
   isTiered,
   type MetadataImage,
+  normalizeTopicConfigFor,
   partitionAclsLevel,
   requireLevel,
   securityKey,
+  segmentSettingAt,
   type TopicImage,
   topicSettingLevel,
   validateTopicConfig,
 } from '@fleetmq/metadata';
-import { normalizeTopicConfigFor, segmentSettingAt } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, topicFromMessage } from '@fleetmq/metadata/wire';
-import { certificateNamedBy, hasKafkaRules, requireOperationLevel } from '@fleetmq/security/internal';
+import { certificateNamedBy, hasKafkaRules, requireOperationLevel } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 import { activeBrokers, listed, type RestoreRequest, type TopicDraft } from './plan-request.ts';
 import type { ChosenPoints } from './restore-points.ts';

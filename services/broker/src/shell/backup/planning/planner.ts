@@ -5,8 +5,7 @@
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type RestorePlan, RestorePlanSchema } from '@fleetmq/gen/broker/archive';
-import { compareText, hasLevel, isQueue, type TopicImage } from '@fleetmq/metadata';
-import { isBackedUp, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { compareText, hasLevel, isBackedUp, isQueue, jobUpdatesLevel, type TopicImage } from '@fleetmq/metadata';
 import { topicStateMessage } from '@fleetmq/metadata/wire';
 import { randomId } from '@fleetmq/shared';
 import { keyOf, type Range } from '../../../domain/backup/position.ts';

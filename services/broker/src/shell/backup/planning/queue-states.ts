@@ -4,11 +4,17 @@
  * of erased jobs.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { decodeQueueRecord, QueueCoordinator, type QueueRecord } from '@fleetmq/coordinator';
-import { cursorsSlot, isSpilled, isVersioned, QueueCopy } from '@fleetmq/coordinator/internal';
+import {
+  cursorsSlot,
+  decodeQueueRecord,
+  isSpilled,
+  isVersioned,
+  QueueCoordinator,
+  QueueCopy,
+  type QueueRecord,
+} from '@fleetmq/coordinator';
 import type { PlannedTopicSchema, StoredQueueState } from '@fleetmq/gen/broker/archive';
-import { type MetadataImage, requireLevel, type TopicImage } from '@fleetmq/metadata';
-import { jobChangesLevel, spilledIdsLevel } from '@fleetmq/metadata/internal';
+import { jobChangesLevel, type MetadataImage, requireLevel, spilledIdsLevel, type TopicImage } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import type { Range } from '../../../domain/backup/position.ts';

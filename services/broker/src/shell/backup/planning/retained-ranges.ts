@@ -5,7 +5,7 @@
  */
 
 import type { RemoteLog } from '@fleetmq/metadata';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently } from '@fleetmq/shared';
 import { spansOf } from '../../../domain/backup/coverage.ts';
 import { lastPointBefore } from '../../../domain/backup/point-times.ts';
 import { keyOf, type Range, withoutRemote } from '../../../domain/backup/position.ts';

@@ -13,9 +13,9 @@ import {
   type DomainError,
   isDomainError,
   type LeaderEpoch,
+  nextSlice,
   type Timers,
 } from '@fleetmq/shared';
-import { nextSlice } from '@fleetmq/shared/internal';
 import { transactionId } from '../../../domain/backup/cut.ts';
 import { gapFrames } from '../../../domain/backup/restamp.ts';
 import { ackLevel, ackRule } from '../../../domain/custom-acks.ts';

@@ -8,8 +8,7 @@
  */
 import type { RemoteLog } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
-import { assert, DomainError, isDomainError } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { assert, DomainError, isDomainError, mapConcurrently } from '@fleetmq/shared';
 import { keyOf, type Range } from '../../../domain/backup/position.ts';
 import { restamp } from '../../../domain/backup/restamp.ts';
 import type { DiskHeadroom } from '../../disk-headroom.ts';

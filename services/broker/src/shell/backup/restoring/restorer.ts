@@ -7,8 +7,15 @@
  */
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import type { MetadataImage, RemoteLog } from '@fleetmq/metadata';
-import { type Checksum, type Clock, isDomainError, type Logger, type Timers, type TopicId } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import {
+  type Checksum,
+  type Clock,
+  isDomainError,
+  type Logger,
+  SupervisedTask,
+  type Timers,
+  type TopicId,
+} from '@fleetmq/shared';
 import { transactionId } from '../../../domain/backup/cut.ts';
 import { afterRemote, type Range } from '../../../domain/backup/position.ts';
 import { shiftProducerId } from '../../../domain/backup/restamp.ts';

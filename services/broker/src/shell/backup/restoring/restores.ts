@@ -7,9 +7,15 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { type GetRestoreResponseSchema, RestoreState } from '@fleetmq/gen/client/backup';
-import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
-import { type Clock, type DomainError, isDomainError, silentLogger, type Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { backupRestoreIdOf } from '@fleetmq/metadata';
+import {
+  type Clock,
+  type DomainError,
+  isDomainError,
+  SupervisedTask,
+  silentLogger,
+  type Timers,
+} from '@fleetmq/shared';
 import { restoreCycleMs } from '../../../domain/backup/restore-machine.ts';
 import { borrowedOffsets } from '../../../domain/tiering/borrowing.ts';
 import { problemMessage } from '../problems.ts';
@@ -40,16 +46,6 @@ export class Restores {
 
   constructor(options: RestoresOptions) {
     this.#options = options;
-  }
-
-  /** @deprecated Use `Backup.plans`. */
-  savePlan(plan: RestorePlan, signal: AbortSignal): Promise<void> {
-    return this.#options.plans.savePlan(plan, signal);
-  }
-
-  /** @deprecated Use `Backup.plans`. */
-  async readPlan(restoreId: string, signal: AbortSignal): Promise<RestorePlan> {
-    return (await this.#options.plans.readPlan(restoreId, signal)).plan;
   }
 
   /** The IDs of the restores that still depend on their source backup. */

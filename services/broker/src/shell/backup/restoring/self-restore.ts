@@ -9,7 +9,7 @@
 
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { RestoreState } from '@fleetmq/gen/client/backup';
-import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
+import { backupRestoreIdOf } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, DomainError, type Logger, pause, type Random, type Timers } from '@fleetmq/shared';
 import { hasServed } from '../../../domain/backup/claims.ts';

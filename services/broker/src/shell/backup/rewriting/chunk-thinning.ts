@@ -5,10 +5,9 @@
  * instead could bring a deleted row back, because replicas compact independently: one leader would drop the tombstone, and
  * its successor upload the row again.
  */
-import { type FrameMeans, openFrame, thinFrame } from '@fleetmq/log/internal';
+import { type FrameMeans, openFrame, thinFrame } from '@fleetmq/log';
 import { FrameCursor, type RecordView } from '@fleetmq/record';
-import { concatBytes, DomainError } from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { concatBytes, DomainError, nextSlice, StepMeter } from '@fleetmq/shared';
 import type { Archive, Part } from '../../store/archive.ts';
 import type { ListedChunk } from '../../store/chunk-listing.ts';
 import { intactPrefix } from '../../store/range-reader.ts';

@@ -2,10 +2,9 @@
  * Reads the leader's log at the offsets of one chunk, and notes all that rewriting needs to know about them. It keeps no frame
  * in memory, and decodes only those that have lost some of their records. It never takes an unreadable record for a removed one.
  */
-import { type FrameMeans, openFrame } from '@fleetmq/log/internal';
-import { attribute, FrameCursor, type RecordView, readBatchHeader } from '@fleetmq/record';
-import { eachRecordOf, erasureOf } from '@fleetmq/record/internal';
-import { inSlices } from '@fleetmq/shared/internal';
+import { type FrameMeans, openFrame } from '@fleetmq/log';
+import { attribute, eachRecordOf, erasureOf, FrameCursor, type RecordView, readBatchHeader } from '@fleetmq/record';
+import { inSlices } from '@fleetmq/shared';
 import type { ChunkName } from '../../../domain/backup/names.ts';
 import { OffsetRuns } from '../../../domain/backup/offset-runs.ts';
 import type { Offsets } from '../../../domain/backup/rewrite.ts';

@@ -5,8 +5,8 @@
  */
 import type { PartitionLog } from '@fleetmq/log';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import type { Conditions } from '@fleetmq/shared';
 import { type Checksum, type Clock, type DomainError, isDomainError, type Timers } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
 import type { History } from '../../../domain/backup/history.ts';
 import { formatChunk, parseChunk, type Stamp } from '../../../domain/backup/names.ts';
 import { isPassDue, type LogRemovals, RewritePass } from '../../../domain/backup/rewrite.ts';

@@ -4,8 +4,7 @@
  */
 
 import type { ArchiveMetadata, ArchiveOrigin } from '@fleetmq/gen/broker/archive';
-import { backupCoordinatorOf, hasLevel, type MetadataSnapshotImage } from '@fleetmq/metadata';
-import { correctedClockLevel } from '@fleetmq/metadata/internal';
+import { backupCoordinatorOf, correctedClockLevel, hasLevel, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { assert, type Clock, isDomainError, type Logger, type TopicId, unreachable } from '@fleetmq/shared';
 import { olderData } from '../../../domain/backup/holds.ts';
 import { clockToleranceMs } from '../../../domain/backup/point-times.ts';

@@ -3,8 +3,7 @@
  * missing `backup.url`, would go unnoticed until the first failover. It looks for the newest point too, which a copy of the store lacks.
  * An idle backup writes no points, so it costs no requests here.
  */
-import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { type Clock, isDomainError, type Logger, SupervisedTask } from '@fleetmq/shared';
 import { parsePoint } from '../../../domain/backup/names.ts';
 import type { Archive } from '../../store/archive.ts';
 

@@ -8,8 +8,7 @@
  */
 
 import type { PartitionLog } from '@fleetmq/log';
-import { type Clock, DomainError, type Offset, type Random } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { type Clock, DomainError, mapConcurrently, type Offset, type Random } from '@fleetmq/shared';
 import { lastChecksumOf, mayBeSameFrame } from '../../../domain/backup/last-frame.ts';
 import type { Stamp } from '../../../domain/backup/names.ts';
 import {

@@ -3,8 +3,7 @@
  * older than 0.6.0, and many readers that are just behind the end. It also counts the newest records of any key. Readers that need
  * the same range share one fetch.
  */
-import { DomainError, Semaphore } from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { DomainError, nextSlice, Semaphore, StepMeter } from '@fleetmq/shared';
 import { type Block, blockBytesMax, OpenBlock } from '../../../domain/keys/block.ts';
 import { type FetchedLog, type Log, nameOfLog, readLog } from '../../follow/log-reads.ts';
 import type { Borrower, CachedBlocks } from '../cached-blocks.ts';

@@ -4,7 +4,7 @@
  * A new user has no records at all, so a search for keys has a limit, or each of that user's page loads would read the whole topic.
  * A search for any record needs none: it covers about twice the offsets that its caller then reads anyway.
  */
-import { nextSlice } from '@fleetmq/shared/internal';
+import { nextSlice } from '@fleetmq/shared';
 import { cacheAgeMaxMs } from '../../../domain/cache-age.ts';
 import type { Block, Match } from '../../../domain/keys/block.ts';
 import type { LastOffsets, LastRequest } from '../../../wire/keys.ts';

@@ -1,3 +1,0 @@
-/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
-export * from './scoped-ids.ts';
-export * from './secret-digest.ts';
