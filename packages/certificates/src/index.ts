@@ -1,6 +1,5 @@
 export { directoryFiles, loadAuthority, type PemFiles, saveAuthority, saveCertificate } from './directory.ts';
 export {
-  type Authority,
   type Certificate,
   type CertificateRequest,
   createAuthority,
@@ -8,7 +7,6 @@ export {
   nodeNameOf,
 } from './issue.ts';
 export {
-  type LocalCluster,
   type LocalSecurity,
   localSecurityDirectory,
   loopbackHosts,

@@ -16,17 +16,14 @@ export type {
   CallMoment,
   CommitRequest,
   Decision,
-  HeartbeatAnswer,
   HeartbeatRequest,
   JoinRequest,
-  LeaveRequest,
-  Membership,
   OffsetAnswer,
   OffsetToCommit,
 } from './groups/requests.ts';
-export { assertCoordinatedId, assertId } from './groups/requests.ts';
+export { assertCoordinatedId } from './groups/requests.ts';
 export type { TransactionEnd } from './groups/staged.ts';
-export type { Group, GroupRecord, Member, TopicsView, TopicView } from './groups/values.ts';
+export type { Group, GroupRecord, TopicsView } from './groups/values.ts';
 export { QueueCoordinator } from './queues/coordinator.ts';
 export type { SpillStep } from './queues/ids/id-spill.ts';
 export { SpilledIds } from './queues/ids/spilled-ids.ts';
@@ -38,11 +35,9 @@ export { jobOfRecord } from './queues/jobs/new-job.ts';
 export {
   allStatuses,
   type Fate,
-  fateOf,
   firstUnfinishedOffset,
   hasStatus,
   type JobStatus,
-  jobsFrom,
   overviewOf,
   type QueueOverview,
   statusOf,

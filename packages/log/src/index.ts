@@ -1,6 +1,6 @@
 export { openFrame } from './compaction/thinning.ts';
-export { defaultLogConfig, type LogConfig, logConfig } from './config.ts';
-export type { EpochEnd, EpochEntry } from './epochs.ts';
+export type { LogConfig } from './config.ts';
+export type { EpochEntry } from './epochs.ts';
 export { MarkerSet } from './erasure/marker-set.ts';
 export { type FrameMeans, thinFrame } from './erasure/thin-frame.ts';
 export { isOutOfRoom } from './files.ts';
@@ -26,15 +26,11 @@ export type {
   CompactionReport,
   CompactionRequest,
   LeaderStamp,
-  LogOptions,
   PartitionLog,
-  ProducerExport,
-  RecoveryReport,
-  RetentionReport,
   TimeAnswer,
 } from './partition-log.ts';
 export { IdempotencyWindow } from './producers/idempotency.ts';
-export type { ProducerState, StoredBatch } from './producers/producers.ts';
+export type { ProducerState } from './producers/producers.ts';
 export { AbortedRanges, type EndedTransaction, type OpenTransaction } from './producers/transactions.ts';
 export type { ReadAnswer, ReadRequest } from './reader.ts';
 export { type Damage, DamagedRangeError, type OffsetRange } from './repair/damage.ts';

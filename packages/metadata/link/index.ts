@@ -1,11 +1,10 @@
-export { authorityOf, type ControllerAddress, parseAddress, parseControllers } from './addresses.ts';
+export { authorityOf, type ControllerAddress, parseControllers } from './addresses.ts';
 export {
-  type ControllerCallOptions,
   ControllerCalls,
   type ControllerCallsOptions,
   nextStep,
 } from './controller-calls.ts';
 export { LatestMetadata, type LatestMetadataOptions } from './latest-metadata.ts';
 export { addMetadataMetrics } from './metadata-metrics.ts';
-export { type MetadataRoutesOptions, metadataRoutes } from './metadata-routes.ts';
-export { type MetadataListener, MetadataWatch, type MetadataWatchOptions } from './metadata-watch.ts';
+export { metadataRoutes } from './metadata-routes.ts';
+export { MetadataWatch, type MetadataWatchOptions } from './metadata-watch.ts';

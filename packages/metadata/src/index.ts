@@ -13,7 +13,6 @@ export {
   endUsersLevel,
   extendLevel,
   type FeatureLevels,
-  type FeatureName,
   features,
   formerPasswordsLevel,
   groupedReplicationLevel,
@@ -52,7 +51,7 @@ export {
   whatLevelBrings,
 } from './features.ts';
 export { formerPasswordsMax, keptPassword, withFormerPasswords, withoutKeptPassword } from './former-passwords.ts';
-export type { BrokerHolding } from './holdings.ts';
+
 export { MetadataImage } from './image.ts';
 export * from './imports.ts';
 export { assertSafeForInternal, liftInternalLimits } from './internal-settings.ts';
@@ -82,7 +81,7 @@ export type { SecurityView } from './security-image.ts';
 export * from './servers.ts';
 export { assertNoConflict } from './setting-conflicts.ts';
 export type { TopicSetting } from './setting-declaration.ts';
-export { isTopicSettingName, type TopicSettingName, topicSettingNames, topicSettings } from './setting-table.ts';
+export { isTopicSettingName, topicSettingNames, topicSettings } from './setting-table.ts';
 export { amountInWords, fullDescription, rangeSentence, withoutLinks } from './setting-text.ts';
 export { unknownTopicSetting } from './setting-values.ts';
 export {
@@ -113,7 +112,6 @@ export {
   type ClusterImage,
   type ClusterOrigin,
   comparePartitions,
-  compareReassignments,
   compareText,
   copyOrigin,
   type EndpointImage,

@@ -46,9 +46,9 @@ import { newestSchemaToProto, schemaSummaryToProto, schemaToProto } from './sche
 import { partitionToProto } from './values.ts';
 
 /** The maximum number of topic names in one GetTopicMetadata request. */
-export const namesMax = 1_000;
+const namesMax = 1_000;
 /** The maximum number of topics in a response to a request for all topics, and in a page of ListTopics. */
-export const topicsMax = 10_000;
+const topicsMax = 10_000;
 const pageSizeDefault = 1_000;
 
 /** Which topics the caller may know about. */
@@ -261,7 +261,7 @@ export function inBand(code: ErrorName, message: string): InBandError {
 }
 
 /** Returns the error for a missing topic: TOPIC_NOT_FOUND, or INVALID_REQUEST if the name is invalid. */
-export function missingTopic(name: string): InBandError {
+function missingTopic(name: string): InBandError {
   if (isTopicName(name)) return inBand('TOPIC_NOT_FOUND', `there is no topic ${name}`);
   return inBand('INVALID_REQUEST', 'a topic name is 1 to 249 characters of A-Z a-z 0-9 . _ - and neither "." nor ".."');
 }

@@ -6,6 +6,6 @@ export * from './remote-log.ts';
 export * from './schemas.ts';
 export { securityEntryFromProto, securityEntryToProto } from './security.ts';
 export * from './servers.ts';
-export { type DecodedSnapshot, decodeSnapshot } from './snapshot-bytes.ts';
+export { decodeSnapshot } from './snapshot-bytes.ts';
 export { SnapshotPages } from './snapshot-pages.ts';
 export * from './values.ts';

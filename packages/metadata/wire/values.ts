@@ -71,7 +71,7 @@ export function brokerStateToProto(state: BrokerState): ProtoState {
   return protoStates[state];
 }
 
-export function brokerStateFromProto(state: ProtoState): BrokerState {
+function brokerStateFromProto(state: ProtoState): BrokerState {
   const known = states.get(state);
   if (known === undefined) throw new DomainError('INVALID_REQUEST', `there is no broker state ${state}`);
   return known;

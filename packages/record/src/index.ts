@@ -1,4 +1,4 @@
-export { BatchBuilder, type BatchBuilderOptions, type RecordHeader } from './builder.ts';
+export { BatchBuilder, type RecordHeader } from './builder.ts';
 export { type BuildOptions, type BuiltBatch, ClosedRecords, headerRoom } from './closed-records.ts';
 export { clipGap, emptiedFrame, type Gap, gapBytes, gapFrame, gapOffsetsMax, isGap, thinnedFrame } from './compact.ts';
 export {
@@ -8,7 +8,6 @@ export {
   codecsOf,
   inflateRecords,
   inflateRecordsInBackground,
-  isKnownCodec,
   noCodecs,
   overInflationCap,
   requireCodec,
@@ -18,7 +17,7 @@ export { type Digest, DigestBuilder, isSameDigest } from './digest.ts';
 export { eachRecordOf } from './each-record.ts';
 export { type Erasure, erases, erasureAt, erasureOf, isErasureMarker } from './erasure.ts';
 export { erasureBatch } from './erasure-marker.ts';
-export { batchOfFrame, FrameCursor, type FrameStatus, nextValidFrame, splitFrames } from './frames.ts';
+export { batchOfFrame, FrameCursor, nextValidFrame, splitFrames } from './frames.ts';
 export { halveBatch } from './halves.ts';
 export {
   type BatchHeader,
@@ -31,8 +30,6 @@ export {
 } from './header.ts';
 export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';
 export {
-  type InflateFramesOptions,
-  type InflateOptions,
   inflateFrame,
   inflateFrames,
   UnreadableFrameError,
@@ -41,7 +38,6 @@ export { headersMaxOf, manyHeadersMax, ordinaryBytesMax, transcodingLimitsOf } f
 export {
   attribute,
   batchField,
-  batchMagic,
   checksumBytes,
   codecId,
   frameBytesMax,
@@ -66,7 +62,6 @@ export { looseRecords } from './loose.ts';
 export { type EndOfTransaction, markerBatch } from './marker.ts';
 export { asTransactional, transactionalIdsOf, withBaseSequence } from './producer-fields.ts';
 export {
-  type DecodedRecord,
   decodeRecords,
   RecordCursor,
   RecordView,
@@ -79,12 +74,10 @@ export {
   frameSize,
   joinFrame,
   type LeaderFields,
-  type SealableBatch,
-  type SealedFrame,
   sealFrame,
   sealInto,
 } from './seal.ts';
-export { type SingleRecord, singleRecordsOf } from './single-records.ts';
+export { singleRecordsOf } from './single-records.ts';
 export { BatchSlices } from './slices.ts';
 export { readTimestampMs, timestampBytesMax, writeTimestamp } from './timestamp.ts';
 export { type ValidatedBatch, validateProduced } from './validate.ts';

@@ -1,10 +1,7 @@
 export { Call, type CallSource, DeadlinePassed } from './call/call.ts';
 export {
   type CallEnvironment,
-  type CallObservation,
   createCallEnvironment,
-  defaultLaneLimits,
-  type LaneLimits,
 } from './call/environment.ts';
 export {
   fromConnectError,
@@ -21,12 +18,10 @@ export * from './call/routes.ts';
 export { headerReader } from './call/routes.ts';
 export { decodeRequest, typedAsRaw } from './call/typed-routes.ts';
 export { type ConnectParts, connectHandler } from './connect/router.ts';
-export { bridgeRaw, bridgeRoute, deadlineInterceptor, errorInterceptor } from './connect/standalone.ts';
+
 export {
   createLaneTransport,
-  type LaneClientLimits,
   type LaneTransport,
-  type LaneTransportOptions,
   type RawBidiCall,
   type RawCallOptions,
 } from './lane/client.ts';
@@ -34,14 +29,13 @@ export {
   buffersOf,
   discardMessage,
   messageLength,
-  type OwnedMessage,
   piecesOf,
   type RawMessage,
   sizeOf,
   slicesOf,
 } from './lane/frames.ts';
-export { createRpcPool, type RpcPool, type RpcPoolOptions } from './lane/pool.ts';
-export { createLane, type Lane, type LaneOptions } from './lane/server.ts';
+export { createRpcPool, type RpcPool } from './lane/pool.ts';
+
 export type { ClientTls } from './lane/session.ts';
 export { createLocalTransport } from './local/transport.ts';
 export { connectionKey, type PeerConnection, retireConnection, whenClosed } from './server/connection.ts';
@@ -49,23 +43,20 @@ export { DropWatch } from './server/drop-watch.ts';
 export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';
 export {
   createHealthState,
-  type HealthOptions,
   type HealthState,
-  healthRoutes,
-  type ServingStatus,
 } from './server/health-service.ts';
 export type { KafkaSocket } from './server/kafka-socket.ts';
 export { listenerLimitsOf, listenerSettings, observeResponses } from './server/listener-settings.ts';
 export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/node-conditions.ts';
 export { onLane } from './server/on-lane.ts';
-export { reflectionRoutes } from './server/reflection.ts';
+
 export { budgetFull, uncountedBytesMax } from './server/response-writer.ts';
 export * from './server/rpc-server.ts';
-export { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';
-export { createSniffingServer, type SniffingServer, type SniffingServerOptions } from './server/rpc-server-listener.ts';
+export { defaultListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';
+
 export { isEndedByServer } from './server/server-ends.ts';
 export * from './server/tls.ts';
 export { openTransportSecurity, type TransportSecurity } from './server/transport-security.ts';
 export { isTestedNode, testedNodeVersions } from './tested-node.ts';
 export { streamHeaders } from './web/stream-headers.ts';
-export { type Ending, type StreamRoute, WebCall, type WebProtocol } from './web/web-call.ts';
+export { type Ending, WebCall, type WebProtocol } from './web/web-call.ts';

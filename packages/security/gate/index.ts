@@ -1,4 +1,4 @@
-export { AccessGate, type AccessGateOptions, type Credentials } from './access-gate.ts';
+export { AccessGate } from './access-gate.ts';
 export {
   auditSourceOf,
   type CallValues,

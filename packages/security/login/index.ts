@@ -1,5 +1,5 @@
 /** Authentication for gateways and brokers. packages/security/login/README.md describes the design. */
-export type { LoginDeps, LoginMethod } from './deps.ts';
+export type { LoginDeps } from './deps.ts';
 export { createLogins, type Logins } from './logins.ts';
 export { readPasswordFile } from './password-file.ts';
 export * from './scoped-ids.ts';

@@ -71,17 +71,6 @@ export class ScramClient {
   }
 }
 
-/**
- * Returns a user's salt, by beginning a login that is never finished. A server returns a stable salt for an unknown user
- * too. Throws whatever `authenticate` throws, or UNAUTHENTICATED if the server's message is invalid.
- */
-export async function fetchSalt(
-  username: string,
-  authenticate: (request: ScramRequest) => Promise<ScramResponse>,
-): Promise<Uint8Array> {
-  return (await fetchParameters(username, authenticate)).salt;
-}
-
 /** Like `fetchSalt`, with the user's iteration count too. */
 export async function fetchParameters(
   username: string,

@@ -1,4 +1,4 @@
 /** The client side of SCRAM-SHA-256. It uses only WebCrypto, so it runs in Node and in browsers. */
-export { fetchParameters, fetchSalt, ScramClient, type ScramRequest, type ScramResponse } from './client.ts';
+export { fetchParameters, ScramClient } from './client.ts';
 export { deriveCredential, type ScramCredential, scramIterations, scramMechanism } from './credential.ts';
 export { saslMap } from './saslprep.ts';

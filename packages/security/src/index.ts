@@ -1,4 +1,4 @@
-export { type Access, AclIndex, type AclSubject, covers, type Decision, unknownGroups } from './acl-index.ts';
+export { type Access, AclIndex, unknownGroups } from './acl-index.ts';
 export * from './administrators.ts';
 export { AuditLog, type AuditSource } from './audit-log.ts';
 export { Authorizer, hasKafkaRules, type SecurityMetadata } from './authorizer.ts';
@@ -15,5 +15,5 @@ export * from './revoked-subjects.ts';
 export { Rights } from './rights.ts';
 export { decodeSubject, encodeSubject, type Subject } from './subject.ts';
 export * from './token-scope.ts';
-export { canonicalHost, checkAcl, checkGrant, checkPrincipal, type GrantInput, peerHost } from './validate.ts';
+export { canonicalHost, checkAcl, checkGrant, checkPrincipal, peerHost } from './validate.ts';
 export { toWireGrant } from './wire-grant.ts';

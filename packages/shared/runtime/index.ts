@@ -3,34 +3,30 @@ export * from './conditions/process-conditions.ts';
 export * from './conditions/run-record.ts';
 export { logSettings, schemaSettings } from './config/common-settings.ts';
 export {
-  type ConfigInputs,
   configJsonSchema,
   formatConfig,
-  type LoadedConfig,
   loadConfig,
   valueAt,
 } from './config/config.ts';
-export { type ConfigSchema, listSettings, type Setting, secret } from './config/config-schema.ts';
-export type { Origin } from './config/config-sources.ts';
+export { type ConfigSchema, listSettings, type Setting } from './config/config-schema.ts';
+
 export { memorySettings, peekStatedLimit } from './config/memory-settings.ts';
 export {
   type CommonSecuritySettings,
-  type ControllerSecuritySettings,
   checkOidcSettings,
   controllerSecuritySettings,
   nodeTlsFiles,
-  requireOpenMode,
   type SecuritySettings,
   securitySettings,
   type TlsFiles,
 } from './config/security-settings.ts';
 export { listenAddress, setting } from './config/setting-types.ts';
-export { type DataFolder, type DataFolderOptions, openDataFolder } from './disk/data-folder.ts';
+export { type DataFolder, openDataFolder } from './disk/data-folder.ts';
 export { errnoOf } from './disk/disk-errors.ts';
 export { checkedFolder, checkedPath } from './disk/disk-path.ts';
 export { diskSpaceOf } from './disk/disk-space.ts';
 export { LinkedPath } from './disk/linked-path.ts';
-export { type NodeDiskOptions, openNodeDisk } from './disk/node-disk.ts';
+export { openNodeDisk } from './disk/node-disk.ts';
 export { checkOpenFiles } from './disk/open-files.ts';
 export { allocateServerBuffer, collectIfScarce } from './host/collector.ts';
 export { ampleBytes, stateMemoryLimit } from './host/host-memory.ts';
@@ -43,23 +39,19 @@ export type { CollectedFamily, HistogramSeries, ValueSeries } from './ops/collec
 export { addDiskMetrics } from './ops/disk-metrics.ts';
 export { runService, type ServiceContext, type ServiceDefinition } from './ops/lifecycle.ts';
 export { logContext } from './ops/log-context.ts';
-export { createLogger, type LeveledLogger, type LoggerOptions, type LogLevel, logLevels } from './ops/logger.ts';
+export { createLogger } from './ops/logger.ts';
 export type { MetricDeclaration } from './ops/metrics.ts';
 export {
   Counter,
-  type Family,
-  type FamilyOptions,
-  Gauge,
   Histogram,
-  type HistogramOptions,
   latencyBounds,
   MetricsRegistry,
   type Reading,
 } from './ops/metrics.ts';
-export { type OpsOptions, type OpsServer, startOps } from './ops/ops.ts';
+export { startOps } from './ops/ops.ts';
 export { addProcessMetrics } from './ops/process-metrics.ts';
 export { samplesOf } from './ops/prometheus-text.ts';
-export { Readiness, type ReadinessReport } from './ops/readiness.ts';
+export { Readiness } from './ops/readiness.ts';
 export { countWrites, type OnWrite } from './ops/write-metrics.ts';
 export { afterAccepting, noteAccepted } from './ports/accept-priority.ts';
 export { nodeChecksum } from './ports/node-checksum.ts';

@@ -21,16 +21,12 @@ export type BrokerEpoch = Branded<number, 'BrokerEpoch'>;
 export type PartitionEpoch = Branded<number, 'PartitionEpoch'>;
 /** Number of a broker: 1 to 2^31-1. 0 means "no broker". */
 export type BrokerId = Branded<number, 'BrokerId'>;
-/** Number of a controller: 1 to 2^31-1. 0 means "no controller". */
-export type ControllerId = Branded<number, 'ControllerId'>;
 /** Number of a partition in its topic, from 0. */
 export type PartitionId = Branded<number, 'PartitionId'>;
 /** A topic's random ID (32 hexadecimal digits). A topic that is recreated under the same name gets a new one. */
 export type TopicId = Branded<string, 'TopicId'>;
 /** Version of the metadata image: the Raft index of the last command that it contains. */
 export type MetadataVersion = Branded<number, 'MetadataVersion'>;
-/** Opaque: no arithmetic is meaningful. 0 means "none". */
-export type ProducerId = Branded<bigint, 'ProducerId'>;
 
 /** Starts the IDs of the groups in which gateways keep the checkpoints of bulk loads. */
 export const loadGroupPrefix = '__load.';

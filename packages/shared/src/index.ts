@@ -58,7 +58,7 @@ export { withoutStack } from './errors/without-stack.ts';
 export { combineCrc32, tableChecksum, tableCrc } from './hashes/crc32.ts';
 export { murmur2, partitionOfKey } from './hashes/murmur2.ts';
 export * from './ids.ts';
-export { BufferPool, type BufferPoolOptions, CountedLease, type Lease, poisonByte } from './memory/buffer-pool.ts';
+export { BufferPool, CountedLease, type Lease, poisonByte } from './memory/buffer-pool.ts';
 export * from './memory/cache-users.ts';
 export * from './memory/large-buffers.ts';
 export * from './memory/leased-slabs.ts';

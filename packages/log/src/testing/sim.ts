@@ -8,5 +8,5 @@ export { Erasures } from '../keys/erasures.ts';
 export { Log } from '../log.ts';
 export { ProducerTable } from '../producers/producers.ts';
 export { TransactionIndex } from '../producers/transactions.ts';
-export { Segment } from '../segment.ts';
+
 export { LogState } from '../state.ts';

@@ -5,4 +5,4 @@ export { afterValue } from './json-scan.ts';
 export { readNdjsonRow } from './ndjson.ts';
 export { RowSyntaxError } from './row.ts';
 export { binaryFormatOf, headOf, markedEncodingOf } from './signatures.ts';
-export { decodeText, isLineEnd, readLine } from './text.ts';
+export { isLineEnd, readLine } from './text.ts';

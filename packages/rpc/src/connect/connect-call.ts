@@ -11,7 +11,7 @@ import {
   type Interceptor,
 } from '@connectrpc/connect';
 import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/protocol';
-import { type Claim, DomainError, isDomainError, ordinaryBufferBytesMax } from '@fleetmq/shared';
+import { assert, type Claim, DomainError, isDomainError, ordinaryBufferBytesMax } from '@fleetmq/shared';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
@@ -24,14 +24,12 @@ type Request = Parameters<Next>[0];
 const admittedKey = createContextKey<Call | undefined>(undefined);
 /** The listener's call, once the handler runs in it. */
 export const callKey = createContextKey<Call | undefined>(undefined);
-/** The call by which a `deadlineInterceptor` enforces its deadline. */
-export const innerCallKey = createContextKey<Call | undefined>(undefined);
 /** The memory of a unary response, which the router frees. It is absent if another router serves the call. */
 export const reservedKey = createContextKey<{ claim?: Claim | undefined } | undefined>(undefined);
 /** Resets the request's stream, or closes its HTTP/1.1 connection. */
 export const abandonKey = createContextKey<(() => void) | undefined>(undefined);
 /** The client's timeout, which `withCallDeadline` has removed from the headers. */
-export const timeoutKey = createContextKey<number | undefined>(undefined);
+const timeoutKey = createContextKey<number | undefined>(undefined);
 
 /**
  * Hides a valid deadline from the library, which would enforce it a second time, and would end a call at once if the
@@ -66,7 +64,7 @@ export function withRequestMemory(handler: UniversalHandler, bytesMax: number): 
   return Object.assign(serve, handler);
 }
 
-export function timeoutOf(header: Headers): number | undefined {
+function timeoutOf(header: Headers): number | undefined {
   const isGrpc = /^application\/grpc/i.test(header.get('content-type') ?? '');
   const text = header.get(isGrpc ? 'grpc-timeout' : 'connect-timeout-ms') ?? '';
   if (isGrpc) return timeoutPattern.test(text) ? parseTimeout(text) : undefined;
@@ -79,19 +77,21 @@ export async function admitRequest(context: HandlerContext, environment: CallEnv
   await call.step(() => undefined).catch((error: DomainError) => Promise.reject(connectErrorOf(call, error)));
 }
 
-/** Runs the handler in the admitted call. If the router has replaced our request gate, the call opens here. */
-export function callInterceptor(environment: CallEnvironment): Interceptor {
-  return (next) => (request) => {
-    const { header: requestHeader, contextValues: values } = request;
-    const call =
-      values.get(admittedKey) ??
-      openCall({ ...request, requestHeader, values }, environment).admit(values.get(timeoutKey));
-    values.set(callKey, call);
-    return runInCall(call, request, next);
-  };
+/** Runs the handler in the admitted call. */
+export const callInterceptor: Interceptor = (next) => (request) => {
+  const values = request.contextValues;
+  const call = callOf({ values });
+  values.set(callKey, call);
+  return runInCall(call, request, next);
+};
+
+export function callOf({ values }: Pick<HandlerContext, 'values'>): Call {
+  const call = values.get(admittedKey);
+  assert(call !== undefined, "a request has passed the router's gate before its handler runs");
+  return call;
 }
 
-export function openCall(
+function openCall(
   { method, requestHeader, values, signal }: Pick<HandlerContext, 'method' | 'requestHeader' | 'values' | 'signal'>,
   environment: CallEnvironment,
 ): Call {
@@ -115,7 +115,7 @@ export function failureOf(reason: unknown): unknown {
 }
 
 /** Runs the rest of an interceptor chain as the call's handler. */
-export async function runInCall(call: Call, request: Request, next: Next): ReturnType<Next> {
+async function runInCall(call: Call, request: Request, next: Next): ReturnType<Next> {
   const rethrow = (error: DomainError): never => {
     throw connectErrorOf(call, error);
   };

@@ -21,7 +21,7 @@ import type { Claim } from '@fleetmq/shared';
 import { assert, DomainError, type Logger } from '@fleetmq/shared';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
-import { methodPath, type RawContext, type ServiceRoutes, streamsRequests } from '../call/routes.ts';
+import { methodPath, type ServiceRoutes, streamsRequests } from '../call/routes.ts';
 import type { TypedHandler } from '../call/version-check.ts';
 import { inflateMessage } from '../lane/gzip.ts';
 import { errorTrailers } from '../lane/status.ts';
@@ -36,8 +36,7 @@ import {
   abandonKey,
   admitRequest,
   callInterceptor,
-  callKey,
-  innerCallKey,
+  callOf,
   reservedKey,
   withCallDeadline,
   withRequestMemory,
@@ -48,7 +47,6 @@ import { defaultOptions, ownOptionsOf } from './method-options.ts';
 import { withResetReason } from './reset-reason.ts';
 import { sendResponse } from './send-response.ts';
 import { serverStreamHandler } from './server-stream.ts';
-import { rawContextOf, withDeadline } from './standalone.ts';
 import { withTruncationCheck } from './truncated-request.ts';
 import { type FastPath, unaryHandler } from './unary.ts';
 
@@ -60,7 +58,7 @@ export interface ConnectPartsOptions {
 
 /** What a server framework needs to mount the services: for `fastifyConnectPlugin` or `connectNodeAdapter`. */
 export interface ConnectParts {
-  /** A router without these serves the routes too, but has no gate, size limits, error mapping or metrics. */
+  /** The routes need these. */
   readonly routerOptions: ConnectRouterOptions;
   readonly routes: (router: ConnectRouter) => void;
   /** Creates a request's context values, including its connection. A framework must pass the raw Node request. */
@@ -91,7 +89,7 @@ export function connectParts({ services, environment, interceptors }: ConnectPar
     // Never compress responses. The large ones hold record batches, which are already compressed.
     compressMinBytes: Number.POSITIVE_INFINITY,
     requestGate: (context) => admitRequest(context, environment),
-    interceptors: [callInterceptor(environment), ...interceptors],
+    interceptors: [callInterceptor, ...interceptors],
   };
   return {
     routerOptions,
@@ -106,15 +104,10 @@ export function connectParts({ services, environment, interceptors }: ConnectPar
 }
 
 function mountService(router: ConnectRouter, mounted: ServiceRoutes, environment: CallEnvironment): void {
-  const { limits, draining } = environment;
-  const typedContext = (context: HandlerContext): HandlerContext => withDeadline(context, limits.maxTimeoutMs);
-  const rawContext = (context: HandlerContext): RawContext => {
-    const call = context.values.get(innerCallKey) === undefined ? context.values.get(callKey) : undefined;
-    return call ?? rawContextOf(typedContext(context), draining);
-  };
+  const { limits } = environment;
   for (const method of mounted.service.methods) {
     const route = mounted.raw.find((candidate) => candidate.method === method);
-    const serve = route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext);
+    const serve = route === undefined ? typedMethod(mounted, method) : bridged(route, callOf);
     router.rpc(method, serve, ownOptionsOf(method, limits));
     const plain = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
     const isLimited = environment.largeRequests !== undefined && !streamsRequests(method);
@@ -123,14 +116,12 @@ function mountService(router: ConnectRouter, mounted: ServiceRoutes, environment
   }
 }
 
-function typedMethod(
-  { typed }: ServiceRoutes,
-  method: DescMethod,
-  contextOf: (context: HandlerContext) => HandlerContext,
-): MethodImpl<DescMethod> {
+function typedMethod({ typed }: ServiceRoutes, method: DescMethod): MethodImpl<DescMethod> {
   const handler = typed[method.localName] as TypedHandler | undefined;
   assert(typeof handler === 'function', `${methodPath(method)} is mounted without a handler`);
-  const serve = (input: unknown, context: HandlerContext): unknown => handler.call(typed, input, contextOf(context));
+  // The library does not know the deadline, which `withCallDeadline` has hidden from it.
+  const serve = (input: unknown, context: HandlerContext): unknown =>
+    handler.call(typed, input, { ...context, timeoutMs: () => callOf(context).deadlineMs });
   return serve as MethodImpl<DescMethod>;
 }
 

@@ -66,7 +66,7 @@ export function tlsServerOptions(tls: ServerTls, handshakeTimeoutMs: number): Tl
 }
 
 /** Throws INVALID_CONFIG unless the texts are a certificate with its key. `files` are named in the error. */
-export function checkMaterial({ cert, key, ca }: TlsMaterial, files?: TlsFiles): void {
+function checkMaterial({ cert, key, ca }: TlsMaterial, files?: TlsFiles): void {
   const check = (what: string, parse: () => unknown): void => {
     try {
       if (!parse()) throw new Error('no PEM certificate found');

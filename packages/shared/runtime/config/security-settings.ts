@@ -106,7 +106,6 @@ export const controllerSecuritySettings = z.strictObject({
 });
 
 export type SecuritySettings = z.output<typeof securitySettings>;
-export type ControllerSecuritySettings = z.output<typeof controllerSecuritySettings>;
 
 export type CommonSecuritySettings = Pick<SecuritySettings, 'mode' | 'tls' | 'allowed-hosts'>;
 
@@ -143,13 +142,6 @@ export function checkOidcSettings({ oidc }: SecuritySettings): void {
   if (source?.protocol === 'http:' && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(source.hostname)) {
     throw invalid(`security.oidc.${name} must be an https:// URL unless the provider runs on this machine`);
   }
-}
-
-/** Throws UNIMPLEMENTED for the secured mode. For programs that support only open mode. */
-export function requireOpenMode({ mode }: Pick<SecuritySettings, 'mode'>): void {
-  if (mode === 'open') return;
-  const text = `security.mode = ${mode} is not implemented: set it to open and run on a private network`;
-  throw new DomainError('UNIMPLEMENTED', text);
 }
 
 export interface TlsFiles {

@@ -16,7 +16,7 @@ export { FollowerAccount } from '../domain/follower-account.ts';
 export { IsrState } from '../domain/isr.ts';
 export { LeaderState } from '../domain/leader.ts';
 export { PartitionState } from '../domain/partition.ts';
-export { Progress } from '../domain/progress.ts';
+
 export { borrowedSpans } from '../domain/tiering/borrowing.ts';
 export { parseRemote, type RemoteName } from '../domain/tiering/names.ts';
 export { brokerRoutes } from '../rpc/routes.ts';
@@ -35,22 +35,20 @@ export { UploadBatch } from '../shell/backup/rounds/upload-batch.ts';
 export { Uploader } from '../shell/backup/rounds/uploader.ts';
 export { verifyBackup } from '../shell/backup/verifier.ts';
 export { BrokerCalls } from '../shell/cluster/broker-calls.ts';
-export { ControllerLink } from '../shell/cluster/controller-link.ts';
+
 export { CoordinatorHost } from '../shell/coordinators/coordinator-host.ts';
 export { Enlister } from '../shell/coordinators/enlister.ts';
 export { TopicMatcher } from '../shell/coordinators/topic-matcher.ts';
-export { TransactionEnds } from '../shell/coordinators/transaction-ends.ts';
+
 export { Fetcher } from '../shell/fetch/fetcher.ts';
 export { Reading } from '../shell/fetch/reading.ts';
 export { TrimmedRecords } from '../shell/maintenance/trimmed-records.ts';
-export { type BrokerNode, type BrokerNodePorts, createBrokerNode, type NodeListener } from '../shell/node.ts';
+export { type BrokerNode, type BrokerNodePorts, createBrokerNode } from '../shell/node.ts';
 export { JournalRemains } from '../shell/partitions/journal-remains.ts';
-export { LogFolders } from '../shell/partitions/log-folders.ts';
+
 export { Partitions } from '../shell/partitions/partitions.ts';
 export { Replica } from '../shell/partitions/replica.ts';
-export { ReplicaLogs } from '../shell/partitions/replica-logs.ts';
-export { WatermarkFile } from '../shell/partitions/watermarks.ts';
-export { AckQueue } from '../shell/produce/ack-queue.ts';
+
 export { Acknowledgments } from '../shell/produce/acknowledgments.ts';
 export { AppendConditions } from '../shell/produce/append-conditions.ts';
 export { NamedTransactions } from '../shell/produce/named-transactions.ts';
@@ -61,9 +59,9 @@ export { QueuePeers } from '../shell/queues/queue-peers.ts';
 export { QueueRunner } from '../shell/queues/queue-runner.ts';
 export { Repairs } from '../shell/repair/repairs.ts';
 export { CatchUpThrottles } from '../shell/replication/catch-up-throttles.ts';
-export { Feed } from '../shell/replication/feed.ts';
+
 export { ReplicationReceiver } from '../shell/replication/follower.ts';
-export { FollowerLink } from '../shell/replication/follower-link.ts';
+
 export { IsrProposer } from '../shell/replication/isr-proposer.ts';
 export { MessageGroup } from '../shell/replication/message-group.ts';
 export { Archive } from '../shell/store/archive.ts';
@@ -73,8 +71,8 @@ export { ObjectWriter } from '../shell/tiering/object-writer.ts';
 export { RemoteReader } from '../shell/tiering/remote-reader.ts';
 export { RemoteRetention } from '../shell/tiering/remote-retention.ts';
 export { TieredLeader } from '../shell/tiering/tiered-leader.ts';
-export { Tiering } from '../shell/tiering/tiering.ts';
+
 export { openEnvelope } from '../wire/backup/envelope.ts';
-export { toPlain } from '../wire/backup/numbers.ts';
+
 export { rangeFromProto } from '../wire/backup/positions.ts';
 export { createInlineInflater } from './inline-inflater.ts';

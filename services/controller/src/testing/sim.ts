@@ -3,7 +3,7 @@
  * the classes that mutants patch from the outside.
  */
 export { type ControllerConfig, controllerSchema } from '../config.ts';
-export { applyCommand } from '../domain/apply/apply.ts';
+
 export { BrokerLinks } from '../domain/broker-links.ts';
 export type { MetadataCommand } from '../domain/commands.ts';
 export { FullDisks } from '../domain/full-disks.ts';

@@ -9,9 +9,9 @@ import { type Code, ConnectError } from '@connectrpc/connect';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { DomainError, type ErrorName, WireReader, WireWriter, wireBytes } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '../../../call/routes.ts';
-import { bridgeRaw } from '../../../connect/standalone.ts';
 import { startRpcServer } from '../../../server/rpc-server.ts';
 import { bidiMethod, clientStreamMethod, serverStreamMethod, unaryMethod } from '../lane.ts';
+import { bridgeRaw } from './bridge.ts';
 
 export type Kind = 'unary' | 'serverStream' | 'clientStream' | 'bidi';
 export const kinds: readonly Kind[] = ['unary', 'serverStream', 'clientStream', 'bidi'];
