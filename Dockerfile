@@ -26,7 +26,8 @@ COPY apps/cli/package.json apps/cli/
 # The workspace lists these too; the image does not need their sources.
 COPY packages/nestjs/package.json packages/nestjs/
 COPY packages/testkit/package.json packages/testkit/
-COPY packages/simulator/package.json packages/simulator/
+COPY tools/faults/package.json tools/faults/
+COPY tools/simulator/package.json tools/simulator/
 COPY apps/console/package.json apps/console/
 COPY apps/demo/package.json apps/demo/
 COPY bench/package.json bench/

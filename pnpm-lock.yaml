@@ -672,64 +672,6 @@ importers:
         specifier: 'catalog:'
         version: 5.0.1
 
-  packages/simulator:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@connectrpc/connect':
-        specifier: 'catalog:'
-        version: 2.4.2(@bufbuild/protobuf@2.17.0)
-      '@fleetmq/broker':
-        specifier: workspace:*
-        version: link:../../services/broker
-      '@fleetmq/client':
-        specifier: workspace:*
-        version: link:../client
-      '@fleetmq/controller':
-        specifier: workspace:*
-        version: link:../../services/controller
-      '@fleetmq/coordinator':
-        specifier: workspace:*
-        version: link:../coordinator
-      '@fleetmq/gateway':
-        specifier: workspace:*
-        version: link:../../services/gateway
-      '@fleetmq/gen':
-        specifier: workspace:*
-        version: link:../../gen
-      '@fleetmq/kafka':
-        specifier: workspace:*
-        version: link:../kafka
-      '@fleetmq/log':
-        specifier: workspace:*
-        version: link:../log
-      '@fleetmq/metadata':
-        specifier: workspace:*
-        version: link:../metadata
-      '@fleetmq/raft':
-        specifier: workspace:*
-        version: link:../raft
-      '@fleetmq/record':
-        specifier: workspace:*
-        version: link:../record
-      '@fleetmq/rpc':
-        specifier: workspace:*
-        version: link:../rpc
-      '@fleetmq/security':
-        specifier: workspace:*
-        version: link:../security
-      '@fleetmq/shared':
-        specifier: workspace:*
-        version: link:../shared
-      '@fleetmq/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-    devDependencies:
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-
   packages/telemetry:
     dependencies:
       '@bufbuild/protobuf':
@@ -781,12 +723,6 @@ importers:
 
   packages/testkit:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@connectrpc/connect':
-        specifier: 'catalog:'
-        version: 2.4.2(@bufbuild/protobuf@2.17.0)
       '@fleetmq/broker':
         specifier: workspace:*
         version: link:../../services/broker
@@ -805,15 +741,6 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
-      '@fleetmq/metadata':
-        specifier: workspace:*
-        version: link:../metadata
-      '@fleetmq/record':
-        specifier: workspace:*
-        version: link:../record
-      '@fleetmq/rpc':
-        specifier: workspace:*
-        version: link:../rpc
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
@@ -858,6 +785,9 @@ importers:
       '@fleetmq/cli':
         specifier: workspace:*
         version: link:../apps/cli
+      '@fleetmq/faults':
+        specifier: workspace:*
+        version: link:../tools/faults
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../gen
@@ -1074,6 +1004,9 @@ importers:
       '@fleetmq/client':
         specifier: workspace:*
         version: link:../packages/client
+      '@fleetmq/faults':
+        specifier: workspace:*
+        version: link:../tools/faults
       '@fleetmq/gateway':
         specifier: workspace:*
         version: link:../services/gateway
@@ -1174,6 +1107,101 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+
+  tools/faults:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@connectrpc/connect':
+        specifier: 'catalog:'
+        version: 2.4.2(@bufbuild/protobuf@2.17.0)
+      '@fleetmq/client':
+        specifier: workspace:*
+        version: link:../../packages/client
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
+      '@fleetmq/metadata':
+        specifier: workspace:*
+        version: link:../../packages/metadata
+      '@fleetmq/record':
+        specifier: workspace:*
+        version: link:../../packages/record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../../packages/rpc
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:../../packages/shared
+      '@fleetmq/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+
+  tools/simulator:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@connectrpc/connect':
+        specifier: 'catalog:'
+        version: 2.4.2(@bufbuild/protobuf@2.17.0)
+      '@fleetmq/broker':
+        specifier: workspace:*
+        version: link:../../services/broker
+      '@fleetmq/client':
+        specifier: workspace:*
+        version: link:../../packages/client
+      '@fleetmq/controller':
+        specifier: workspace:*
+        version: link:../../services/controller
+      '@fleetmq/coordinator':
+        specifier: workspace:*
+        version: link:../../packages/coordinator
+      '@fleetmq/faults':
+        specifier: workspace:*
+        version: link:../faults
+      '@fleetmq/gateway':
+        specifier: workspace:*
+        version: link:../../services/gateway
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
+      '@fleetmq/kafka':
+        specifier: workspace:*
+        version: link:../../packages/kafka
+      '@fleetmq/log':
+        specifier: workspace:*
+        version: link:../../packages/log
+      '@fleetmq/metadata':
+        specifier: workspace:*
+        version: link:../../packages/metadata
+      '@fleetmq/raft':
+        specifier: workspace:*
+        version: link:../../packages/raft
+      '@fleetmq/record':
+        specifier: workspace:*
+        version: link:../../packages/record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../../packages/rpc
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../../packages/security
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:../../packages/shared
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
 
 packages:
 

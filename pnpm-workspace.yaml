@@ -3,6 +3,7 @@ packages:
   - packages/*
   - services/*
   - apps/*
+  - tools/*
   - bench
   - examples
   - scripts

@@ -12,7 +12,7 @@ import { assetFiles, type Contents, contractFiles, reachableFiles, withExtension
 const [source, target] = process.argv.slice(2);
 if (source === undefined || target === undefined) throw new Error('usage: node scripts/image-sources.ts SOURCE TARGET');
 
-for (const path of globSync(['*/package.json', '{packages,services,apps}/*/package.json'], { cwd: target })) {
+for (const path of globSync(['*/package.json', '{packages,services,apps,tools}/*/package.json'], { cwd: target })) {
   const [from, to] = [join(source, dirname(path)), join(target, dirname(path))];
   if (existsSync(join(to, 'node_modules'))) {
     const manifest = JSON.parse(readFileSync(join(target, path), 'utf8')) as Contents;

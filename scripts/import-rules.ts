@@ -145,7 +145,7 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
 
 /** These also apply to tests. */
 const testRules: typeof productRules = {
-  'packages/{testkit,simulator}/src/** !packages/testkit/src/fleet/**': [
+  'packages/testkit/src/** tools/** !packages/testkit/src/fleet/**': [
     ban(
       `${services} !@fleetmq/broker/sim !@fleetmq/controller/sim !@fleetmq/gateway/sim`,
       "Import a service's /sim. Whole services run as processes, or in fleet/.",

@@ -59,7 +59,7 @@ export const fullTests: readonly string[] = [
   'test/docs/{operations,other-languages}',
   'test/examples/{assistant,chat,examples}',
   // Tests that need root, Compose, Helm, PostgreSQL, Prometheus or SeaweedFS.
-  'packages/testkit/src/{chaos/slot,power/image-disk}',
+  'tools/faults/src/{chaos/slot,power/image-disk}',
   'services/broker/src/stores/{s3-store,stores}',
   'test/backup/{object-lock,stores,versioning}',
   'test/chaos',
@@ -71,7 +71,7 @@ export const fullTests: readonly string[] = [
   // Long fault and load tests.
   'packages/coordinator/src/queues/memory/memory',
   'packages/log/src/{crash,crash-cut,damage,repair,compaction/compaction{,-crash},journal/journal,keys/cost}',
-  'packages/simulator',
+  'tools/simulator',
   'services/broker/src/{catch-up,compaction,faults,full-disk,groups,minimum,named-cases,reset,silence}',
   'services/controller/src/{controller,membership,replacement}',
   'test/backup/{faults,histories,idle-clients,parked-jobs,self-restore,status,takeover}',
@@ -108,7 +108,7 @@ export const fullTests: readonly string[] = [
   'packages/query/src/{engine/{oracle,scan},process-evaluator}',
   'packages/rpc/src/{lane/{conformance-clients,gzip,received-memory-lane},tested-node}',
   'packages/schema/src/compatibility/{json-modes,json-schema,protobuf}',
-  'packages/testkit/src/check/records/execution',
+  'tools/faults/src/check/records/execution',
   'services/broker/src/shell/tiering/piece-reader',
   'services/controller/src/{moves,shell/metadata/security-maintenance}',
   'services/gateway/src/{membership,stalled-member}',
@@ -135,7 +135,7 @@ export const fullTests: readonly string[] = [
 
 export function findTestFiles(): string[] {
   const exclude = (path: string): boolean => /(^|\/)(node_modules|dist)(\/|$)/.test(withSlashes(path));
-  return globSync('{apps,bench,gen,packages,scripts,services,test}/**/*.test.ts', { cwd: root, exclude })
+  return globSync('{apps,bench,gen,packages,scripts,services,test,tools}/**/*.test.ts', { cwd: root, exclude })
     .map(withSlashes)
     .sort();
 }

@@ -150,7 +150,7 @@ export function installEnvironment(): NodeJS.ProcessEnv {
 
 function currentStamp(): string {
   const hash = createHash('sha256').update(`${pnpm} ${process.platform} ${process.arch}\n`);
-  const manifests = globSync('{.,gen,bench,examples,scripts,test,{packages,services,apps}/*}/package.json', {
+  const manifests = globSync('{.,gen,bench,examples,scripts,test,{packages,services,apps,tools}/*}/package.json', {
     cwd: root,
   });
   for (const file of ['pnpm-lock.yaml', 'pnpm-workspace.yaml', ...manifests.sort()]) {

@@ -10,7 +10,7 @@ import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readArguments } from '@fleetmq/testkit/harness';
+import { readArguments } from '@fleetmq/faults/harness';
 import { print, refuse } from '../tools.ts';
 import { type Command, type Outcome, replayCommand, runCommand } from './command.ts';
 import { runStages, type StageResult } from './schedule.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { missingRequirement as missingChaosRequirement, missingFleetRequirement } from '@fleetmq/testkit/chaos';
-import { missingRequirement as missingPowerRequirement } from '@fleetmq/testkit/power';
+import { missingRequirement as missingChaosRequirement, missingFleetRequirement } from '@fleetmq/faults/chaos';
+import { missingRequirement as missingPowerRequirement } from '@fleetmq/faults/power';
 import { tryRun } from '../programs.ts';
 import { findTestFiles } from '../test-selection.ts';
 import { root } from '../tools.ts';

@@ -1,6 +1,6 @@
 /** A page that runs the test kit's stub caller over gRPC-Web: it produces, transforms exactly once, and reads the result in a group. */
 import { createGrpcWebTransport } from '@connectrpc/connect-web';
-import { consume, StubProducer, Stubs, Transformer, writeStyles } from '@fleetmq/testkit/internal';
+import { consume, StubProducer, Stubs, Transformer, writeStyles } from '@fleetmq/faults/stub-caller';
 
 const baseUrl = new URLSearchParams(location.search).get('gateway');
 const ignore = () => () => undefined;

@@ -8,8 +8,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { formatFleetSummary, missingFleetRequirement, runFleetChaos } from '@fleetmq/faults/chaos';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
-import { formatFleetSummary, missingFleetRequirement, runFleetChaos } from '@fleetmq/testkit/chaos';
 
 const missing = await missingFleetRequirement();
 

@@ -8,12 +8,12 @@ import { once } from 'node:events';
 import { after, test } from 'node:test';
 import { type Client, codec, connect as connectNode } from '@fleetmq/client/node';
 import { connect as connectWeb } from '@fleetmq/client/web';
+import { claimSlot, missingRequirement } from '@fleetmq/faults/chaos';
 import { startFleetProcesses } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf } from '@fleetmq/testkit';
-import { claimSlot, missingRequirement } from '@fleetmq/testkit/chaos';
-import { cutBetween } from '../../packages/testkit/src/chaos/links.ts';
-import { PrivateNetwork } from '../../packages/testkit/src/chaos/network.ts';
+import { cutBetween } from '../../tools/faults/src/chaos/links.ts';
+import { PrivateNetwork } from '../../tools/faults/src/chaos/network.ts';
 
 const skip = await missingRequirement();
 const opened = new AsyncDisposableStack();

@@ -7,8 +7,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { formatGroupSummary, runGroupChaos } from '@fleetmq/faults/chaos';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
-import { formatGroupSummary, runGroupChaos } from '@fleetmq/testkit/chaos';
 
 test(`members leave, are killed, paused and added; seed ${seed}`, async (t) => {
   const out = mkdtempSync(join(tmpdir(), 'fleetmq-chaos-'));

@@ -7,8 +7,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { formatSummary, missingRequirement, runPower } from '@fleetmq/faults/power';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
-import { formatSummary, missingRequirement, runPower } from '@fleetmq/testkit/power';
 
 const missing = await missingRequirement();
 

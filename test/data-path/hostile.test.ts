@@ -10,8 +10,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import {
   GoodCaller,
   HostileCallers,
@@ -21,7 +19,9 @@ import {
   setScene,
   shortLimits,
   topics,
-} from '@fleetmq/testkit/hostile';
+} from '@fleetmq/faults/hostile';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 
 /** Of a fleet that has met all kinds one after the other; see docs/operating/deployment.md for what it is made of. */
 const memoryBoundMb = { broker: 800, gateway: 700 };

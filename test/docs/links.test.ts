@@ -17,6 +17,7 @@ const topLevel = [
   'scripts',
   'services',
   'test',
+  'tools',
 ];
 const files = globSync(`{${topLevel}}/**`, { cwd: root, exclude: ['**/node_modules', '**/dist'] });
 

@@ -73,5 +73,5 @@ function lint(): readonly Diagnostic[] {
 }
 
 function manifests(): readonly string[] {
-  return globSync('{packages,services,apps}/*/package.json', { cwd: root });
+  return globSync('{packages,services,apps,tools}/*/package.json', { cwd: root });
 }

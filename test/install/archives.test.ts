@@ -121,12 +121,12 @@ test('the embedding program and the README example pass the type check', async (
   assert.equal(code, 0, output);
 });
 
-test('they contain the .proto files and the worker entry points, but no tests and no simulator', () => {
+test('they contain the .proto files, but no tests, fault tools or simulator', () => {
   const protos = (directory) => globSync('proto/**/*.proto', { cwd: directory }).sort();
   assert.deepEqual(protos(join(installed, 'gen')), protos(root));
   const shipped = globSync('**/*.js', { cwd: installed });
-  assert.ok(shipped.includes('testkit/src/hostile/worker.js'));
-  const unwanted = /\.test\.js$|^simulator|controller\/src\/testing\/(?!sim)|interaction/;
+  assert.ok(shipped.includes('testkit/src/processes.js'));
+  const unwanted = /\.test\.js$|^simulator|^faults|controller\/src\/testing\/(?!sim)|interaction/;
   assert.deepEqual(
     shipped.filter((path) => unwanted.test(path)),
     [],

@@ -5,7 +5,7 @@ import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { fillDisk, freeDisk } from '../../packages/testkit/src/chaos/small-disk.ts';
+import { fillDisk, freeDisk } from '../../tools/faults/src/chaos/small-disk.ts';
 import { readAll } from '../backup/cluster.ts';
 import { untilCanLoseServer } from './testing/machines.ts';
 import { needsLoopbackNetwork } from './testing/network.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import type { Client } from '@fleetmq/client/node';
+import { checkRecords, type RecordEvent } from '@fleetmq/faults/records';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { checkRecords, type RecordEvent } from '@fleetmq/testkit/records';
 import { type Feature, features, firstPartitions } from './app/features.ts';
 import { projectOf } from './installs.ts';
 import { Ledger, type Step } from './ledger.ts';

@@ -17,7 +17,7 @@
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { readArguments } from '@fleetmq/testkit/harness';
+import { readArguments } from '@fleetmq/faults/harness';
 import { preparations, prepare } from '../../scripts/test-preparation.ts';
 import { print, refuse } from '../../scripts/tools.ts';
 import { events } from './events.ts';

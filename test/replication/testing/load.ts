@@ -3,14 +3,14 @@
  * judges it by the checker of records.
  */
 import type { Client } from '@fleetmq/client/node';
-import { isDomainError } from '@fleetmq/shared';
 import {
   checkRecords,
   type PollPart,
   type RecordEvent,
   RecordRecorder,
   type RecordReport,
-} from '@fleetmq/testkit/records';
+} from '@fleetmq/faults/records';
+import { isDomainError } from '@fleetmq/shared';
 
 /** Everything that the clients of a test have sent and read. */
 export class History {

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { type Client, codec, partitionOfKey } from '@fleetmq/client/node';
-import type { StubHistory } from '@fleetmq/testkit/internal';
+import type { StubHistory } from '@fleetmq/faults/stub-caller';
 import { Kafka, logLevel } from 'kafkajs';
 import type { Page } from 'playwright-core';
 import { runStubCaller } from './stub-caller.ts';

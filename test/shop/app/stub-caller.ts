@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createGrpcTransport } from '@connectrpc/connect-node';
 import type { Client } from '@fleetmq/client/node';
-import { consume, type StubHistory, StubProducer, Stubs, Transformer, writeStyles } from '@fleetmq/testkit/internal';
+import { consume, type StubHistory, StubProducer, Stubs, Transformer, writeStyles } from '@fleetmq/faults/stub-caller';
 import { isOutage } from './outage.ts';
 import type { Login } from './work-caller.ts';
 

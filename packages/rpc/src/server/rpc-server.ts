@@ -108,7 +108,7 @@ export interface RpcParts extends ConnectParts {
 export type RpcPartsOptions = Omit<RpcServerOptions, 'listen' | 'tls' | 'createHandler'>;
 
 /** Builds the lane and the Connect routes of a listener without opening one. */
-export function createRpcParts(options: RpcPartsOptions): RpcParts {
+function createRpcParts(options: RpcPartsOptions): RpcParts {
   const draining = new AbortController();
   const services = mountedServices(options, draining.signal, () => lane);
   const methods = services.flatMap(({ service }) => service.methods);

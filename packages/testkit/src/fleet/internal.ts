@@ -1,2 +1,2 @@
-/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+/** For the generator of the metrics' reference. The test kit's main entry point is public, and this one is not. */
 export { declaredMetrics } from './fleet.ts';

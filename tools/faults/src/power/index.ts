@@ -1,0 +1,3 @@
+export { formatSummary } from '../trial/report.ts';
+export { missingRequirement } from './requirements.ts';
+export { runPower } from './run.ts';
