@@ -29,7 +29,7 @@ export interface LaneLimits {
   readonly stallMs: number;
   /** The same, once the status is decided. Default 30 s. */
   readonly flushMs: number;
-  /** A response is written in slices of at most this size, which show that its caller is reading. Default 256 KiB. */
+  /** A response is written in slices of at most this size, which show that its caller is reading. The kernel buffers about one. Default 256 KiB. */
   readonly sliceBytes: number;
 }
 

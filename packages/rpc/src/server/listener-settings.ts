@@ -39,7 +39,7 @@ export const listenerSettings = {
       'Memory for responses that clients have not read. Further reads wait for it. Responses that cannot wait may use as much again, and those of slow clients another four times as much, if the process can spare it.',
     ),
   'answer-patience-ms': setting
-    .duration({ default: '1s', min: '100ms', max: '1h' })
+    .duration({ default: '5s', min: '100ms', max: '1h' })
     .describe(
       'When another call needs its memory and none is spare, a response of which nothing was read for this long is dropped, and its call is reset.',
     ),

@@ -6,6 +6,7 @@
  * for open calls -> fail the rest with SHUTTING_DOWN -> destroy the sockets. Closing is idempotent.
  */
 
+import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';
 import { type BufferPool, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
@@ -16,6 +17,7 @@ import { type ConnectParts, connectHandler, connectParts } from '../connect/rout
 import { createLane, type Lane } from '../lane/server.ts';
 import { callStreamRoutes } from '../multiplexer/server.ts';
 import { logPlainPath } from '../tested-node.ts';
+import { bind } from './bind.ts';
 import { type HealthState, healthRoutes } from './health-service.ts';
 import type { HostGuard } from './host-guard.ts';
 import type { KafkaHandler } from './kafka-socket.ts';
@@ -159,11 +161,12 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     ...(options.limits === undefined ? {} : { limits: options.limits }),
   });
   const { host } = options.listen;
-  const port = await listen(server, server, options.listen);
+  const { sliceBytes } = parts.environment.limits;
+  const port = await listen(server, server, options.listen, sliceBytes);
   for (const otherHost of options.otherHosts ?? []) {
     const other = acceptingFor(server);
     others.push(other);
-    await listen(other, server, { host: otherHost, port });
+    await listen(other, server, { host: otherHost, port }, sliceBytes);
   }
   const scheme = options.tls === undefined ? 'http' : 'https';
   const close = (closeOptions: { readonly drainMs?: number } = {}): Promise<void> => server.drain(closeOptions.drainMs);
@@ -198,18 +201,26 @@ function acceptingFor(owner: SniffingServer): Server {
   return server.on('drop', () => owner.emit('drop'));
 }
 
+type Address = RpcServerOptions['listen'];
+
 const nodeDefaultBacklog = 511;
 
-function listen(server: Server, owner: SniffingServer, address: RpcServerOptions['listen']): Promise<number> {
-  const { host, port } = address;
+async function listen(
+  server: Server,
+  owner: SniffingServer,
+  { host, port }: Address,
+  unsentBytes: number,
+): Promise<number> {
   // All clients may reconnect at once, and one that does not fit waits a second or more to repeat its SYN. The kernel caps this value.
   const backlog = Math.max(owner.maxConnections, nodeDefaultBacklog);
-  return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      const why = error.code === 'EADDRINUSE' ? 'the port is in use by another process' : error.message;
-      const text = `cannot listen on ${host}:${port}: ${why}`;
-      void owner.drain(0).then(() => reject(new DomainError('INVALID_CONFIG', text, { cause: error })));
-    });
-    server.listen({ host, port, backlog }, () => resolve((server.address() as AddressInfo).port));
-  });
+  try {
+    server.listen(await bind(host, port, unsentBytes), backlog);
+    await once(server, 'listening');
+  } catch (thrown) {
+    const error = thrown as NodeJS.ErrnoException;
+    const why = error.code === 'EADDRINUSE' ? 'the port is in use by another process' : error.message;
+    await owner.drain(0);
+    throw new DomainError('INVALID_CONFIG', `cannot listen on ${host}:${port}: ${why}`, { cause: error });
+  }
+  return (server.address() as AddressInfo).port;
 }

@@ -15,7 +15,7 @@ function start(memoryBudget = undefined) {
   const spare = memoryBudget && { memoryBudget, use: 'backend-responses' };
   const budget = new MessageBudget({
     bytesMax: 16 * mib,
-    patienceMs: 1_000,
+    patienceMs: 5_000,
     spare,
     clock: time.clock,
     timers: time.timers,
@@ -84,7 +84,7 @@ test('one large message takes nothing from the others, and the next waits for it
   assert.ok(ordinary.every(Boolean));
   for (const claim of ordinary) claim.release();
   wait('next', 15 * mib);
-  await pass(4_900);
+  await pass(9_900);
   assert.ok(send('later', mib), 'a large waiter holds up no others');
   assert.deepEqual([granted, evicted], [[], []]);
   large.release(true);
@@ -103,7 +103,7 @@ test('only a claim that needs the memory evicts, and never a message that is bei
   assert.deepEqual([evicted, granted, budget.evictions], [['b', 'c'], ['next'], 2]);
 });
 
-test('a slow reader waits ten times as long before it evicts', async () => {
+test('a slow reader waits twice as long before it evicts', async () => {
   const { send, wait, pass, evicted, granted } = start();
   const connection = {};
   send('other', 3 * mib);
@@ -121,7 +121,7 @@ test('slow clients neither delay others nor are evicted while the process has me
     assert.ok(fill().every(Boolean));
     assert.equal(send('in the same burst', 3 * mib), undefined);
     assert.equal(budget.bytes, round * 12 * mib);
-    await pass(5_000);
+    await pass(30_000);
   }
   assert.deepEqual(evicted, []);
 });
@@ -131,11 +131,11 @@ test('a crowd that does not read cannot displace a slow reader that was there be
   const connection = {};
   let message = send('slow', 3 * mib, connection);
   for (let round = 0; round < 30; round++) {
-    await pass(1_500);
+    await pass(6_000);
     message.release(true);
     message = send('slow', 3 * mib, connection);
     assert.ok(message);
-    await pass(1_500);
+    await pass(6_000);
     while (send('crowd', 3 * mib));
     assert.ok(budget.bytes <= 5 * budget.bytesMax);
   }
@@ -148,7 +148,7 @@ test('spare memory is given back when the process needs it, but not from a messa
   const messages = [];
   for (let round = 0; round < 4; round++) {
     messages.push(...fill());
-    await pass(2_000);
+    await pass(6_000);
   }
   const read = messages[5];
   read.recipient.readAtMs = time.clock.monotonicMs();
@@ -213,7 +213,7 @@ test('in any order of calls, the memory stays within its limits, and every waite
     action: fc.constantFrom('reserve', 'wait', 'hold', 'share', 'release'),
     claim: fc.nat(11),
     bytes: fc.oneof(fc.nat(200 * kib), fc.nat(3 * mib), fc.nat(15 * mib)),
-    ms: fc.nat(400),
+    ms: fc.nat(2_000),
   });
   const memory = new Uint8Array(15 * mib);
   await fc.assert(
@@ -235,7 +235,7 @@ test('in any order of calls, the memory stays within its limits, and every waite
         assert.ok(budget.bytes <= claims.reduce((sum, each) => sum + each.bytes, 0));
         assert.ok(budget.bytes <= (hasSpare ? 6 : 2) * budget.bytesMax + 48 * mib);
       }
-      await pass(12 * 10_000);
+      for (let round = 0; round < 24 && waiting.size > 0; round++) await pass(10_000);
       assert.equal(waiting.size, 0);
       for (const claim of claims) claim.release();
       await pass(0);

@@ -12,7 +12,7 @@
  * - The last quarter of the limit is for small messages, and a connection's responses start small and grow as it reads them.
  * - When the limit is reached, the messages that are waiting for their clients move to `SpareMemory`, where they are never evicted.
  * - A claim that still finds no capacity evicts the oldest messages of which nothing has been read for `patienceMs`. If its own
- *   connection has unread messages too, it is ten times as patient, so that slow readers delay each other instead of resetting each other.
+ *   connection has unread messages too, it is twice as patient, so that slow readers delay each other instead of resetting each other.
  * - Connections that have read a response wait first. Of the others, the newest and the oldest alternate, so that a crowd which
  *   does not read cannot delay a later caller for long.
  *
@@ -42,6 +42,8 @@ export interface MessageBudgetOptions {
   readonly spare?: SpareSource;
   /** Called when a claim starts to wait. */
   readonly onWait?: () => void;
+  /** Called when a call is ended to free its memory. */
+  readonly onEvict?: () => void;
 }
 
 /** The call that a message is sent to. */
@@ -61,7 +63,7 @@ export interface Claim {
   wait(bytes: number, signal: AbortSignal): Promise<void>;
   /** Replaces its memory with that of the message's buffers. Returns false if there is no capacity. */
   hold(buffers: readonly Uint8Array[]): boolean;
-  /** Names the call that an eviction ends. A claim without one only loses its memory, and after ten times as long. */
+  /** Names the call that an eviction ends. A claim without one only loses its memory, and after twice as long. */
   watch(recipient: Recipient): void;
   /** Frees its memory. A message that `wasRead` raises its connection's allowance, and one that was not resets it. */
   release(wasRead?: boolean): void;
@@ -137,9 +139,9 @@ const smallBytesMax = 160 * 1024;
 const allowanceGrowth = 4;
 /** A large record may be broadcast in several encodings at once. */
 const heldLargeBytes = 48 * 1024 * 1024;
-/** Multiples of `patienceMs`. The kernel takes a large message in steps of megabytes. */
-const patience = { large: 5, mutual: 10 };
-const checksPerPatience = 10;
+/** A multiple of `patienceMs`. */
+const longPatience = 2;
+const checksPerPatience = 50;
 
 export class MessageBudget {
   readonly bytesMax: number;
@@ -266,7 +268,7 @@ export class MessageBudget {
     const isSlowItself = connection.bytes - entry.addedBytes > smallBytesMax;
     const helps = (other: Entry): boolean =>
       other !== entry && (shortage === 'total' ? !other.isSpare : other.connection === connection);
-    this.#evictUntil(() => shortageOf() === undefined, isSlowItself ? patience.mutual : 1, helps);
+    this.#evictUntil(() => shortageOf() === undefined, isSlowItself ? longPatience : 1, helps);
     return shortageOf();
   }
 
@@ -320,11 +322,16 @@ export class MessageBudget {
       const unreadMs = nowMs - Math.max(sinceMs, recipient?.readAtMs ?? sinceMs);
       if (!helps(entry) || unreadMs < Math.max(factor, patienceFor(entry)) * patienceMs) continue;
       this.#release(entry, false);
-      if (recipient !== undefined) this.evictions++;
-      recipient?.giveUp?.(notTaken());
+      if (recipient !== undefined) this.#endCall(recipient);
       if (isEnough()) return true;
     }
     return false;
+  }
+
+  #endCall(recipient: Recipient): void {
+    this.evictions++;
+    this.#options.onEvict?.();
+    recipient.giveUp?.(notTaken());
   }
 
   async #wait(entry: Entry, bytes: number, signal: AbortSignal): Promise<void> {
@@ -414,8 +421,7 @@ function hasRead({ entry }: Waiter): boolean {
 }
 
 function patienceFor({ recipient, bytes }: Entry): number {
-  if (recipient === undefined) return patience.mutual;
-  return sizeClassOf(bytes) === 'large' ? patience.large : 1;
+  return recipient === undefined || sizeClassOf(bytes) === 'large' ? longPatience : 1;
 }
 
 function notTaken(): DomainError {

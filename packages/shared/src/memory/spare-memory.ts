@@ -1,8 +1,8 @@
 /**
  * Memory that the process can spare for the responses of slow clients, so that those neither delay other calls nor are evicted.
  *
- * A server cannot tell a slow client from one that has stopped. It sees only what its kernel takes, and on a fast link, such as
- * that to a proxy, Linux takes over 1 MB at a time, and Node cannot lower that. So both keep their responses while there is memory.
+ * A server cannot quickly tell a slow client from one that has stopped, because a proxy and the client's own buffers take large parts
+ * of a response at long intervals. So both keep their responses while there is memory.
  * A higher limit for all responses would do that too, but would also let a burst of fast calls allocate that much at once.
  *
  * The process's budget treats it as a cache, so it takes nothing from a use that needs memory.

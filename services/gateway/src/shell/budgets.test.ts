@@ -13,7 +13,7 @@ const mib = 2 ** 20;
 /** The memory for scoped tokens is full. A call without values counts as scoped. */
 function start() {
   const time = new HandClock();
-  const limits = { 'answer-bytes': 16 * mib, 'answer-patience-ms': 1_000 };
+  const limits = { 'answer-bytes': 16 * mib, 'answer-patience-ms': 5_000 };
   const budgets = new Budgets({
     limits,
     ...time,

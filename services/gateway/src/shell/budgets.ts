@@ -37,8 +37,8 @@ interface Measure<Result> {
 }
 
 const mebibyte = 2 ** 20;
-/** A batch's claim has no recipient, and lapses after ten times this, so that a slow client delays the others only briefly. */
-const batchPatienceMs = 500;
+/** A batch's claim has no recipient, and lapses after twice this, so that a slow client delays the others only briefly. */
+const batchPatienceMs = 2_500;
 /** Cursors and timestamps can make a response slightly longer when it is read again. */
 const slackBytes = 1_024;
 const responses: Measure<RawMessage> = { sizeOf, free: discardMessage };
@@ -62,6 +62,10 @@ export class Budgets {
         onWait: () =>
           limitLog.warn(
             `reads are waiting, because the gateway's ${name} is full of unread responses (see limits.answer-bytes)`,
+          ),
+        onEvict: () =>
+          limitLog.warn(
+            `calls that are not being read are reset, because the gateway's ${name} is full (see limits.answer-bytes)`,
           ),
       });
     this.general = forResponses('response buffer', 'backend-responses');

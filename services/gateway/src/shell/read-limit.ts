@@ -9,8 +9,8 @@ import { MessageBudget } from '@fleetmq/shared/internal';
 
 /** The reservation follows a large response at once, and shrinks with each smaller one. */
 const expected = { min: 384 * 1024, max: 4 * 2 ** 20, decay: 0.95 };
-/** A read that has taken ten times this is probably waiting for a failover, and no longer holds up others. Large ones are slower. */
-const patienceMs = { small: 25, large: 500 };
+/** A read that has taken twice this is probably waiting for a failover, and no longer holds up others. Large ones are slower. */
+const patienceMs = { small: 125, large: 2_500 };
 
 export class ReadLimit {
   readonly #budget: MessageBudget;
