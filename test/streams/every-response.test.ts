@@ -162,7 +162,6 @@ describe('the server stays up and serves others while hundreds of callers do not
   testCrowd(history, { transport: inJson(2), acceptsGzip: true, callsPerConnection: 10 });
   testCrowd(history, { transport: overHttp2[0], callsPerConnection: 100 });
 
-  // Over HTTP/1.1 the kernel's buffers take a whole response of 1 MB, so the other rows use it only with zero bytes.
   for (const [index, row] of otherRows.entries()) {
     testCrowd(row, {
       transport: overHttp2[index % overHttp2.length],

@@ -31,3 +31,27 @@ test('small reads that hang delay the others only briefly', async () => {
   await pass(20);
   assert.equal(reading.length, 64);
 });
+
+test('a connection whose last response was small passes a crowd of large reads', async () => {
+  const time = new HandClock();
+  const limit = new ReadLimit(16 * mib, time);
+  const { signal } = new AbortController();
+  const [chat, downloads] = [{}, {}];
+  await limit.run({ connection: chat, signal }, async () => new Uint8Array(200));
+  await limit.run({ connection: downloads, signal }, async () => new Uint8Array(mib));
+  const [started, finishes] = [[], []];
+  const read = (name, connection = {}) =>
+    void limit.run({ connection, signal }, () => {
+      started.push(name);
+      return new Promise((resolve) => finishes.push(resolve));
+    });
+  for (let count = 0; count < 150; count++) read('crowd');
+  read('downloads', downloads);
+  read('chat', chat);
+  for (let count = 0; count < 150; count++) read('crowd');
+  started.length = 0;
+  finishes[0](new Uint8Array(mib));
+  await settle();
+  await settle(time.moveTo(0));
+  assert.deepEqual(started, ['chat']);
+});

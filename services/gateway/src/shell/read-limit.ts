@@ -1,6 +1,7 @@
 /**
  * Limits the memory of one method's reads that are in flight, whose size is not known yet. Each reserves what the method's
  * responses have needed lately. Every method has its own limit, so that one whose server is down delays no other.
+ * Connections whose last response was small go first, so that a crowd of large reads does not delay them.
  */
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { sizeOf } from '@fleetmq/rpc/internal';
@@ -36,6 +37,7 @@ export class ReadLimit {
       const response = await read();
       const recentBytes = Math.max(sizeOf(response), Math.floor(expected.decay * this.#expectedBytes));
       this.#expectedBytes = Math.min(expected.max, Math.max(expected.min, recentBytes));
+      claim.release(sizeOf(response) < expected.min);
       return response;
     } finally {
       claim.release();
