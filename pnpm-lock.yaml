@@ -21,6 +21,9 @@ catalogs:
     '@connectrpc/connect-web':
       specifier: 2.4.2
       version: 2.4.2
+    '@exodus/bytes':
+      specifier: 1.16.0
+      version: 1.16.0
     '@fastify/cors':
       specifier: 11.4.3
       version: 11.4.3
@@ -155,6 +158,9 @@ importers:
 
   apps/console:
     dependencies:
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0
       '@fleetmq/client':
         specifier: workspace:*
         version: link:../../packages/client
@@ -646,6 +652,9 @@ importers:
       '@connectrpc/connect':
         specifier: 'catalog:'
         version: 2.4.2(@bufbuild/protobuf@2.17.0)
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen

@@ -27,6 +27,7 @@ catalog:
   "@connectrpc/connect": 2.4.2
   "@connectrpc/connect-node": 2.4.2
   "@connectrpc/connect-web": 2.4.2
+  "@exodus/bytes": 1.16.0
   "@fastify/cors": 11.4.3
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/context-async-hooks": 3.2.0

@@ -186,10 +186,11 @@ test('flags override the environment, which overrides the context', async (t) =>
   await assert.rejects(credentials({}, { ...bob, FLEETMQ_PASSWORD_FILE: passwordFile }), /both FLEETMQ_PASSWORD and/);
 });
 
-test('a password file is one line of UTF-8, whose spaces count', async (t) => {
+test('a password file is one line of text, whose spaces count', async (t) => {
   const { file, home } = workstation(t);
   const read = (contents) => readSecret(testTerminal(), 'password', file('password', contents));
   for (const text of [' pä ss ', ' pä ss \n', '\ufeff pä ss \r\n']) assert.equal(await read(text), ' pä ss ');
+  assert.equal(await read(Buffer.from('\ufeff pä ss \r\n', 'utf16le')), ' pä ss ');
   assert.equal(await readSecret(testTerminal({ stdin: 'piped\n' }), 'password', '-'), 'piped');
   await assert.rejects(read('\n'), /it is empty/);
   await assert.rejects(read('a\nb\n'), /more than one line/);

@@ -1,9 +1,9 @@
 /** Reads passwords and tokens from files and from a hidden prompt. No argument takes one, because other users can read arguments. */
-import { isUtf8 } from 'node:buffer';
 import { stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { expandHome } from '@fleetmq/shared/runtime/home-path';
+import { decodeFile } from '@fleetmq/shared/runtime/text-file';
 import { Cancelled, UsageError } from '../failure.ts';
 import { openSource } from '../input/source.ts';
 import { escapeText } from '../output/escape.ts';
@@ -19,19 +19,18 @@ export async function readSecret(terminal: Terminal, kind: 'password' | 'token',
       `give a file whose only line is the ${kind}`,
     );
   const chunks: Buffer[] = [];
+  let secret: string;
   try {
     using source = await openSource(expandHome(path), terminal.stdin);
     for await (const chunk of source.read(terminal.interrupted)) {
       chunks.push(chunk);
       if (source.bytesRead() > secretBytesMax) throw new Error('it is larger than 64 KiB');
     }
+    secret = decodeFile(Buffer.concat(chunks)).replace(/[\r\n]+$/, '');
   } catch (error) {
     if (terminal.interrupted.aborted) throw new Cancelled(`interrupted while reading the ${kind}`);
     throw invalid(reasonOf(error));
   }
-  const bytes = Buffer.concat(chunks);
-  if (!isUtf8(bytes) || bytes.includes(0)) throw invalid('it is not UTF-8 text');
-  const secret = bytes.toString().replace(/^\ufeff|[\r\n]+$/g, '');
   if (secret === '') throw invalid('it is empty');
   if (/[\r\n]/.test(secret)) throw invalid('it has more than one line');
   return secret;

@@ -7,8 +7,9 @@ import { checked, clusterCommand, durationOption, examples, lazyActions, repeata
 
 const produceHelp = `
 Unless you pass --raw, the input is [decompressed and converted](docs/reference/cli.md#input-files), and LF, CRLF
-and CR all end a line. Other bytes are stored as they are. Blank lines are skipped and counted. On a topic with a
-protobuf schema, each value is [encoded from JSON](docs/reference/cli.md#protobuf-values).
+and CR all end a line. Other bytes are stored as they are, but a NUL byte in the first record is refused. Blank lines
+are skipped and counted. On a topic with a protobuf schema, each value is
+[encoded from JSON](docs/reference/cli.md#protobuf-values).
 
 --ndjson reads the [JSON records](docs/reference/cli.md#json-records) that \`consume -o ndjson\` writes: one per
 line, indented, or in an array. To store whole objects, omit --ndjson or use --json-values.

@@ -8,12 +8,12 @@ import { withProviders } from './config-providers.ts';
 import { storedIdentity, trustedCertificates } from './key-stores.ts';
 import {
   clientEntryOf,
-  decodeProperties,
   invalidProperty,
   type Properties,
   parseJaas,
   parseProperties,
   readNamedFile,
+  readNamedText,
 } from './properties.ts';
 
 const mechanisms = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
@@ -40,7 +40,7 @@ const unappliedTlsNames = [
 
 export function readClientConfig(path: string | undefined, env: Env = {}): ClientConfig {
   if (path === undefined) return {};
-  return clientConfigOf(parseProperties(decodeProperties(readNamedFile('--command-config', path))), env);
+  return clientConfigOf(parseProperties(readNamedText('--command-config', path)), env);
 }
 
 export function clientConfigOf(written: ReadonlyMap<string, string>, env: Env = {}): ClientConfig {
@@ -72,7 +72,7 @@ function jaasTextOf(properties: Properties, env: Env): string | undefined {
   const inline = properties.get('sasl.jaas.config');
   if (inline || properties.get('sasl.username')) return inline;
   const path = /-Djava\.security\.auth\.login\.config==?(\S+)/.exec(env['KAFKA_OPTS'] ?? '')?.[1];
-  return path && clientEntryOf(decodeProperties(readNamedFile('the JAAS file in KAFKA_OPTS', path)));
+  return path && clientEntryOf(readNamedText('the JAAS file in KAFKA_OPTS', path));
 }
 
 /** `sasl.mechanisms`, `sasl.username` and `sasl.password` are librdkafka's names. */

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import type { Terminal } from '../terminal.ts';
-import { decodeProperties, invalidProperty, type Properties, parseProperties, readNamedFile } from './properties.ts';
+import { invalidProperty, type Properties, parseProperties, readNamedText } from './properties.ts';
 
 const placeholder = /\$\{([^}:]*):(?:([^}]*):)?([^}]*)\}/g;
 
@@ -17,9 +17,9 @@ export function withProviders(properties: Properties, env: Terminal['env']): Pro
       case 'EnvVarConfigProvider':
         return env[key];
       case 'FileConfigProvider':
-        return parseProperties(decodeProperties(readNamedFile(name, path))).get(key);
+        return parseProperties(readNamedText(name, path)).get(key);
       case 'DirectoryConfigProvider':
-        return readNamedFile(name, join(path, key)).toString();
+        return readNamedText(name, join(path, key));
       default:
         throw invalidProperty(
           `${name} needs the config provider ${provider}, which is not supported`,

@@ -4,23 +4,13 @@
  * Sources: java.util.Properties.load, and JaasConfig in Kafka, which uses java.io.StreamTokenizer.
  */
 import { readFileSync } from 'node:fs';
+import { decodeFile } from '@fleetmq/shared/runtime/text-file';
 import { UsageError } from '../failure.ts';
 
 export type Properties = Pick<ReadonlyMap<string, string>, 'get'>;
 
 const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 const entryPattern = /^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s;
-
-/** Java reads ISO 8859-1, but editors save UTF-8 or UTF-16, and a password was typed to mean what the editor showed. */
-export function decodeProperties(bytes: Uint8Array): string {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder('utf-16be').decode(bytes);
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch {
-    return Buffer.from(bytes).toString('latin1');
-  }
-}
 
 /** The last value of a name wins. Values are trimmed, as Kafka trims them. */
 export function parseProperties(text: string): Map<string, string> {
@@ -97,6 +87,15 @@ export function readNamedFile(name: string, path: string): Buffer {
     return readFileSync(path);
   } catch (error) {
     throw new UsageError(`cannot read ${name}: ${(error as Error).message}`, 'check the path and its permissions');
+  }
+}
+
+export function readNamedText(name: string, path: string): string {
+  const bytes = readNamedFile(name, path);
+  try {
+    return decodeFile(bytes);
+  } catch (error) {
+    throw new UsageError(`cannot read ${name}: ${(error as Error).message}`);
   }
 }
 

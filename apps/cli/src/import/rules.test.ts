@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { clientConfigOf } from './client-config.ts';
 import { planGroups } from './group-rules.ts';
-import { decodeProperties, parseProperties } from './properties.ts';
+import { parseProperties, readNamedText } from './properties.ts';
 import { progressOf } from './report.ts';
 import { importToResume, isImportable, topicMatcher } from './selection.ts';
 import { raisedRetention, translateSettings } from './settings.ts';
@@ -11,14 +14,16 @@ const configOf = (text) => clientConfigOf(parseProperties(text));
 const sasl = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n';
 
 test('properties are read as Java reads them, however an editor has saved them', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-properties-'));
+  const path = join(directory.path, 'client.properties');
   const text = '# a \\\n a = 1 \r\n! b\nb:2\\\n   3\nc 4\\\\\nd\\ e=\\u00e9\\t#\nf\na=ü\\';
   const expected = { a: 'ü', b: '23', c: '4\\', 'd e': 'é\t#', f: '' };
-  for (const bytes of [
-    Buffer.from(`\ufeff${text}`),
-    Buffer.from(text, 'latin1'),
-    Buffer.from(`\ufeff${text}`, 'utf16le'),
-  ])
-    assert.deepEqual(Object.fromEntries(parseProperties(decodeProperties(bytes))), expected);
+  for (const bytes of [text, `\ufeff${text}`, Buffer.from(`\ufeff${text}`, 'utf16le')]) {
+    writeFileSync(path, bytes);
+    assert.deepEqual(Object.fromEntries(parseProperties(readNamedText('the file', path))), expected);
+  }
+  writeFileSync(path, text, 'latin1');
+  assert.throws(() => readNamedText('the file', path), /cannot read the file: it is not UTF-8.*save it as UTF-8$/);
 });
 
 test('a JAAS entry may quote and escape its values', () => {

@@ -71,6 +71,7 @@ test('a file gives the same lines however it was saved, and wherever its chunks 
   await assertPieces(splitLines, latin1('caf\xe9 \x80\n'), ['1:café €'], 'latin1');
   await assertPieces(splitLines, utf16('a\nb'), ['1:a', '2:b'], 'utf-16le');
   await assertPieces(splitLines, utf16('\ufeffa\nb').swap16(), ['1:a', '2:b'], 'utf-16');
+  await assertPieces(splitLines, '\ufeffé', ['1:é'], 'latin1');
 });
 
 test('large compressed input comes out complete', async () => {
@@ -88,8 +89,6 @@ test('input that cannot be read is refused with its cause, and never yields a pa
     ['BZh91AY&SY....', /bzip2/],
     [gzip(`${'name'.padEnd(257, '\0')}ustar\0`), /tar archive/],
     [gzip(gzip('a\n')), /compressed twice/],
-    [latin1('\xff\xfe\0\0a\0\0\0'), /UTF-32/],
-    [utf16('a\nb\n'), /UTF-16 without a byte order mark/],
     [gzip('one long line').subarray(0, -10), /gzip input is truncated/],
     [zstd('one long line').subarray(0, -3), /zstd input is truncated/],
     [Buffer.concat([zstd('no line ending'), latin1('trailing text')]), /zstd input is truncated or corrupt/],
@@ -100,12 +99,11 @@ test('input that cannot be read is refused with its cause, and never yields a pa
     assert.match(first, pattern);
     assert.deepEqual(rest, []);
   }
-  await assertPieces(splitLines, utf16('\ufeffa\nb\ud800c\n'), ['1:a', 'line 2: the input is not valid utf-16le']);
-  await assertPieces(splitLines, utf16('\ufeffa\nbc').subarray(0, -1), [
-    '1:a',
-    'line 2: the input is not valid utf-16le',
-  ]);
-  await assertPieces(splitLines, '\ufeffa', ['the input has the byte order mark of utf-8, not latin1'], 'latin1');
+  const invalid = (line) => `line ${line} or later: the input is not valid utf-16le`;
+  const loneSurrogate = utf16('\ufeffa\nlong enough\ud800c\n');
+  assert.deepEqual(await read(splitLines, loneSurrogate, 2), ['1:a', invalid(2)]);
+  assert.deepEqual(await read(splitLines, loneSurrogate, 1000), ['the input is not valid utf-16le']);
+  await assertPieces(splitLines, utf16('\ufeffa\nbc').subarray(0, -1), ['1:a', invalid(2)]);
 });
 
 test('raw lines keep every byte but LF', async () => {

@@ -29,13 +29,16 @@ export async function* split(chunks: AsyncIterable<Buffer>, splitter: Splitter):
     for await (const chunk of chunks) {
       hasStarted = true;
       yield splitter.push(chunk);
-      if (splitter.pendingBytes > pieceBytesMax) {
-        throw new InputError(`it is longer than ${pieceBytesMax / 2 ** 20} MiB`, 'split it into smaller records');
-      }
+      if (splitter.pendingBytes > pieceBytesMax) break;
     }
   } catch (error) {
     if (!hasStarted || !(error instanceof InputError)) throw error;
-    throw new InputError(`line ${splitter.line}: ${error.message}`, error.advice);
+    // A decoder rejects a whole chunk, so the fault can be on any of its lines.
+    throw new InputError(`line ${splitter.line} or later: ${error.message}`, error.advice);
+  }
+  if (splitter.pendingBytes > pieceBytesMax) {
+    const problem = `line ${splitter.line}: it is longer than ${pieceBytesMax / 2 ** 20} MiB`;
+    throw new InputError(problem, 'split it into smaller records');
   }
   yield splitter.end();
 }

@@ -4,8 +4,8 @@
  *
  *     openSource -> decompress -> decodeText -> splitLines or splitJson
  *
- * A stage yields what precedes a fault before it throws `InputError`, and never yields a piece that the fault cut short. No stage
- * knows about records, topics or the command line's grammar.
+ * A stage yields the chunks that precede a fault before it throws `InputError`, and never yields a piece that the fault cut short.
+ * No stage knows about records, topics or the command line's grammar.
  */
 import { open } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';

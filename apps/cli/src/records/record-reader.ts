@@ -75,6 +75,7 @@ export class RecordReader {
         }
         const index = this.#count++;
         try {
+          if (index === 0 && this.#options.raw !== true) refuseNul(bytes);
           if (index === 0 && this.#isText) this.#inspectFirstLine(bytes);
           if (index >= skip) records.push(this.#recordOf(bytes, { line, index }));
         } catch (error) {
@@ -168,6 +169,13 @@ export class RecordReader {
       throw new InputError(error.message, (error instanceof InputError && error.advice) || advice);
     }
   }
+}
+
+/** Splitting UTF-16 or UTF-32 as if it were UTF-8 would store garbage. */
+function refuseNul(bytes: Buffer): void {
+  if (!bytes.includes(0)) return;
+  const advice = 'pass --encoding utf-16le or utf-16be for UTF-16, convert UTF-32 to UTF-8, or pass --raw for binary';
+  throw new InputError('the text contains a NUL byte', advice);
 }
 
 function separatorOf({ keySeparator }: ReadOptions): Buffer | undefined {

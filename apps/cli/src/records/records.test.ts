@@ -145,3 +145,13 @@ test('a JSON document is not cut into lines', async () => {
   assert.match((await read('[{"a":1},{"a":2}]\n', {})).notes[0], /--json-values/);
   assert.deepEqual((await read('[INFO] a\n{"a":1}\n', {})).values, ['[INFO] a', '{"a":1}']);
 });
+
+test('UTF-16 without a byte order mark, and UTF-32, are refused with the options that read them', async () => {
+  const utf16 = Buffer.from('{}\n{}', 'utf16le');
+  const utf32 = Buffer.from('\ufeff\0a\0', 'utf16le');
+  const refusal = { message: 'line 1: the text contains a NUL byte', advice: /--encoding utf-16le.*UTF-32.*--raw/ };
+  for (const input of [utf16, Buffer.from(utf16).swap16(), utf32]) await assert.rejects(read(input, {}), refusal);
+  await assert.rejects(read(utf16, { jsonValues: true }), refusal);
+  assert.deepEqual((await read(utf16, { encoding: 'utf-16le' })).values, ['{}', '{}']);
+  assert.deepEqual((await read('\0a', { raw: true })).values, ['\0a']);
+});

@@ -1,5 +1,6 @@
 /** The options with which a file is read, as the import dialog's fields hold them. */
-import { binaryFormatOf, headOf, isExport, markedEncodingOf } from '@fleetmq/client/formats';
+import { getBOMEncoding } from '@exodus/bytes/encoding-browser.js';
+import { binaryFormatOf, headOf, isExport } from '@fleetmq/client/formats';
 import type { LoadRemedy, PreviewOptions } from '@fleetmq/client/web';
 import { Checkbox, Field, Select } from '../ui/form.tsx';
 
@@ -34,11 +35,10 @@ const quotings = [
 ] as const;
 
 export async function readOptionsOf(file: File, choices: Choices): Promise<PreviewOptions> {
-  const head = headOf(new Uint8Array(await file.slice(0, 1024).arrayBuffer()));
-  const binary = binaryFormatOf(head);
+  const start = new Uint8Array(await file.slice(0, 1024).arrayBuffer());
+  const binary = binaryFormatOf(headOf(start));
   if (binary !== undefined) throw new Error(`The file is ${binary.what}: ${binary.advice}.`);
-  const marked = markedEncodingOf(head);
-  if (marked === 'utf-32') throw new Error('The file is UTF-32: convert it to UTF-8.');
+  const marked = getBOMEncoding(start) ?? undefined;
   const encoding = choices.encoding?.trim() || (marked === 'utf-8' ? undefined : marked);
   const format = (choices.format as PreviewOptions['format'] | '' | undefined) || (await detectFormat(file, marked));
   if (format !== 'csv') return { format, encoding };

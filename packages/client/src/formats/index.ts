@@ -1,5 +1,5 @@
 /** The text formats and views that the command line and the web console share. */
-export { binaryFormatOf, headOf, markedEncodingOf } from '@fleetmq/record/rows';
+export { binaryFormatOf, headOf } from '@fleetmq/record/rows';
 export { formatPartitionRanges, parseDuration, parsePartitionRange } from '@fleetmq/shared';
 export { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from '../admin/value-codec.ts';
 export { isInteractive } from '../options/defaults.ts';

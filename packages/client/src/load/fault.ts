@@ -54,6 +54,10 @@ export const noQuoting: LoadRemedy = { option: 'quoting', value: false, when: 'i
 
 const remediesBySyntax: Readonly<Record<RowSyntaxError['kind'], readonly LoadRemedy[]>> = {
   encoding: [{ option: 'encoding', value: 'windows-1252', when: "if that is the file's encoding" }],
+  nul: [
+    { option: 'encoding', value: 'utf-16le', when: 'if it is UTF-16 as Windows saves it' },
+    { option: 'encoding', value: 'utf-16be', when: 'if it is big-endian UTF-16' },
+  ],
   quoting: [noQuoting],
   binary: [],
   json: [],

@@ -35,6 +35,7 @@ test('accepts unusual headers that are unambiguous', async () => {
 
 /** A file, and for each remedy that its error offers, the first record that following it gives. */
 const doubts = [
+  [Buffer.from('\ufeffa,b\n1,2\n', 'utf16le'), { encoding: '{"a":1,"b":2}' }],
   [Buffer.from('Maß;Art\nM;x\nL;y\n', 'latin1'), { encoding: '{"Maß":"M","Art":"x"}' }],
   [
     '2024-01-05,Tea,4.20\n2024-01-06,Gas,51\n',
@@ -96,7 +97,6 @@ test('faults without a remedy name their line and cause', async () => {
     [',0,1\n0,0.5,0.25\n', /\["", "0", "1"\] looks like data/],
     ['{"a":1,"b":2}\n', /looks like JSON/],
     ['["a",1]\n["b",2]\n', /looks like JSON/],
-    [Buffer.from('\ufeffa,b\n1,2\n', 'utf16le'), /^line 1: the input is UTF-16/],
   ];
   for (const [text, message] of faults) await assert.rejects(preview(text), { message });
   await assert.rejects(preview('a,b\n1,2', { textColumns: ['c'] }), /"c" is not in the header/);

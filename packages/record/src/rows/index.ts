@@ -4,5 +4,5 @@ export { cellsOf, columnNames, isBlank, scanRow } from './csv-syntax.ts';
 export { afterValue } from './json-scan.ts';
 export { readNdjsonRow } from './ndjson.ts';
 export { RowSyntaxError } from './row.ts';
-export { binaryFormatOf, headOf, markedEncodingOf } from './signatures.ts';
+export { binaryFormatOf, headOf } from './signatures.ts';
 export { decodeText, isLineEnd, readLine } from './text.ts';

@@ -12,7 +12,7 @@ export interface RowExtent {
 
 /** A row cannot be parsed. `kind` is the layer at which it fails, which decides what a caller can advise. */
 export class RowSyntaxError extends DomainError {
-  readonly kind: 'encoding' | 'binary' | 'quoting' | 'json';
+  readonly kind: 'encoding' | 'nul' | 'binary' | 'quoting' | 'json';
 
   constructor(kind: RowSyntaxError['kind'], message: string) {
     super('INVALID_REQUEST', message);

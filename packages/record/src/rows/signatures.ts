@@ -1,4 +1,4 @@
-/** Recognizes files that are not UTF-8 text by their first bytes, which are given as Latin-1 text. */
+/** Recognizes binary files by their first bytes, which are given as Latin-1 text. */
 
 export interface BinaryFormat {
   /** Completes "the input is ...". */
@@ -39,23 +39,10 @@ const formats: readonly (readonly [offset: number, signature: string, format: Bi
   [0, 'Obj\x01', { what: 'an Avro file', advice: exportAsText }],
 ];
 
-const byteOrderMarks: readonly (readonly [mark: string, encoding: string])[] = [
-  ['\xff\xfe\0\0', 'utf-32'],
-  ['\0\0\xfe\xff', 'utf-32'],
-  ['\xff\xfe', 'utf-16le'],
-  ['\xfe\xff', 'utf-16be'],
-  ['\xef\xbb\xbf', 'utf-8'],
-];
-
 export function headOf(bytes: Uint8Array): string {
   return String.fromCharCode(...bytes.subarray(0, headBytes));
 }
 
 export function binaryFormatOf(head: string): BinaryFormat | undefined {
   return formats.find(([offset, signature]) => head.startsWith(signature, offset))?.[2];
-}
-
-/** The encoding that a byte order mark names. `TextDecoder` knows all of them except `utf-32`. */
-export function markedEncodingOf(head: string): string | undefined {
-  return byteOrderMarks.find(([mark]) => head.startsWith(mark))?.[1];
 }

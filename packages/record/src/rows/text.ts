@@ -1,6 +1,6 @@
 /** Line endings and decoding for the text formats of a bulk load, which must be UTF-8. Lines end with LF, CRLF or CR. */
 import { type RowExtent, RowSyntaxError } from './row.ts';
-import { binaryFormatOf, headOf, markedEncodingOf } from './signatures.ts';
+import { binaryFormatOf, headOf } from './signatures.ts';
 
 const [lineFeed, carriageReturn] = [10, 13];
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -28,26 +28,18 @@ export function afterByteOrderMark(bytes: Uint8Array, at: number): number {
 
 /** Throws a RowSyntaxError unless the bytes are UTF-8 text. */
 export function decodeText(bytes: Uint8Array): string {
-  let hasNul = false;
   try {
     const text = utf8.decode(bytes);
     if (!text.includes('\0')) return text;
-    hasNul = true;
   } catch {
     // Reported below.
   }
-  const head = headOf(bytes);
-  const format = binaryFormatOf(head);
+  const format = binaryFormatOf(headOf(bytes));
   if (format !== undefined) throw new RowSyntaxError('binary', `the input is ${format.what}: ${format.advice}`);
-  const encoding = markedEncodingOf(head) ?? 'utf-8';
-  if (encoding !== 'utf-8') {
-    throw new RowSyntaxError('binary', `the input is ${encoding.toUpperCase()}: convert it to UTF-8`);
-  }
-  if (hasNul) {
-    throw new RowSyntaxError(
-      'binary',
-      'the text contains a NUL byte: the input is binary, or UTF-16 that must be converted to UTF-8',
-    );
+  if (bytes.includes(0)) {
+    const problem =
+      'the text contains a NUL byte: the input is binary, or UTF-16 or UTF-32 that must be converted to UTF-8';
+    throw new RowSyntaxError('nul', problem);
   }
   throw new RowSyntaxError(
     'encoding',

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { DomainError, suggestion } from '@fleetmq/shared';
 import { type Document, isMap, isScalar, LineCounter, parseDocument, visit } from 'yaml';
+import { decodeFile } from '../text-file.ts';
 import type { Setting } from './config-schema.ts';
 import { type Found, messageOf, type SourceResult } from './config-sources.ts';
 import { expandHome } from './home-path.ts';
@@ -16,7 +17,7 @@ export function readFileSource(path: string, settings: readonly Setting[]): Sour
   let document: Document;
   let root: unknown;
   try {
-    document = parseDocument(decode(readFileSync(expandHome(path))), {
+    document = parseDocument(normalize(decodeFile(readFileSync(expandHome(path)))), {
       lineCounter: lines,
       merge: true,
       logLevel: 'error',
@@ -32,13 +33,7 @@ export function readFileSource(path: string, settings: readonly Setting[]): Sour
   return collect(root, settings, (keys) => `${path}:${lines.linePos(offsetOf(document, keys)).line}`);
 }
 
-/** Detects the encoding as YAML 1.2, section 5.2 does: by the byte order mark, or by the zero byte of an ASCII character. */
-function decode(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const isBigEndian = first === 0 || (first === 0xfe && second === 0xff);
-  const isLittleEndian = second === 0 || (first === 0xff && second === 0xfe);
-  const text = new TextDecoder(isBigEndian ? 'utf-16be' : isLittleEndian ? 'utf-16le' : 'utf-8').decode(bytes);
-  if (text.includes('\0')) throw new Error('it is not UTF-8 or UTF-16 text');
+function normalize(text: string): string {
   // Text copied from a web page often has no-break spaces as indentation or after a colon, where YAML needs real ones.
   return text.replace(/\r\n?/g, '\n').replace(/(?<=^[ \u00a0]*-?|:)\u00a0/gm, ' ');
 }
@@ -62,7 +57,6 @@ function collect(root: object, settings: readonly Setting[], placeOf: (keys: str
     const earlier = found.find((each) => each.setting === setting);
     if (earlier !== undefined) problems.push(`${key} is set twice, in ${earlier.origin.place} and ${place}`);
     else if (value === null) problems.push(`${key} in ${place} is empty: give it a value or remove it`);
-    else if (JSON.stringify(value).includes('\ufffd')) problems.push(`${key} in ${place} is not valid UTF-8`);
     else found.push({ setting, value: setting.parse(value), origin: { kind: 'file', place } });
   };
   const walk = (section: object, parents: readonly string[]): void => {

@@ -62,7 +62,7 @@ test('a value means the same in the file, the environment and a flag', () => {
   assert.equal(fromFlags('--peers=[::1]:1,[::2]:2').peers, '[::1]:1,[::2]:2');
 });
 
-test('a file may use any encoding and line ending', () => {
+test('a file may be UTF-8 or UTF-16, with any line ending', () => {
   const text = '# Zürich\nrack: zürich\npeers:\n  - a:1\n  - b:2\n';
   const utf16 = (content) => Buffer.from(content, 'utf16le');
   for (const content of [
@@ -71,17 +71,16 @@ test('a file may use any encoding and line ending', () => {
     text.replaceAll('\n', '\r\n'),
     text.replaceAll('\n', '\r'),
     text.replaceAll(' ', '\u00a0'),
-    utf16(text),
     utf16(`\ufeff${text}`),
-    utf16(text).swap16(),
     utf16(`\ufeff${text}`).swap16(),
   ]) {
     const { rack, peers } = fromFile(content);
     assert.deepEqual([rack, peers], ['zürich', 'a:1,b:2']);
   }
-  assert.equal(fromFile(Buffer.from('# Zürich\nrack: a', 'latin1')).rack, 'a');
-  assert.throws(() => fromFile(Buffer.from(text, 'latin1')), /rack in .*:2 is not valid UTF-8/);
-  assert.throws(() => fromFile(Buffer.from([0xff, 0xfe, 0, 0, 97, 0, 0, 0])), /not UTF-8 or UTF-16/);
+  const utf32 = Buffer.from([0xff, 0xfe, 0, 0, 97, 0, 0, 0]);
+  for (const content of [Buffer.from(text, 'latin1'), utf16('rack: a'), utf16('\ufeffrack: \ud800'), utf32]) {
+    assert.throws(() => fromFile(content), /cannot be read: it is not UTF-8, or UTF-16 .*; save it as UTF-8$/);
+  }
 });
 
 test('aliases and merge keys are resolved', () => {

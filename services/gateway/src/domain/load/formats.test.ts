@@ -86,7 +86,7 @@ test('an invalid CSV row is reported with its line, after the rows before it', (
 
 test('a file that is not usable CSV is refused with the cause', () => {
   const refusals = [
-    [Buffer.from('\ufeffa,b\n1,2\n', 'utf16le'), /^line 1: the input is UTF-16/],
+    [Buffer.from('\ufeffa,b\n1,2\n', 'utf16le'), /^line 1: .* UTF-16 .* must be converted to UTF-8/],
     [Buffer.from('a,b\n1,2\n', 'utf16le'), /^line 1: the text contains a NUL byte/],
     ['PK\x03\x04\x14\0', /Office file/],
     ['Who,,What\nid,name,price\n1,x,2\n', /^line 1: either this row or line 2 could be the header/],
