@@ -1,4 +1,5 @@
 export type { RecordHeader } from '@fleetmq/record';
+export type { LoadRemedy } from '@fleetmq/record/rows';
 export {
   type Clock,
   DomainError,
@@ -140,7 +141,6 @@ export type { LiveStatus } from './live/run.ts';
 export type { LiveStore } from './live/store.ts';
 export type { View } from './live/view.ts';
 export type { ViewKeys, ViewOptions, ViewRecord, ViewSnapshot } from './live/view-types.ts';
-export type { LoadRemedy } from './load/fault.ts';
 export { LoadError } from './load/load-error.ts';
 export type {
   CsvCell,

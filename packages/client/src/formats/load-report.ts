@@ -1,5 +1,5 @@
 /** Describes how a CSV file was read, and the cells that did not fit their column. */
-import type { LoadRemedy } from '../load/fault.ts';
+import type { LoadRemedy } from '@fleetmq/record/rows';
 import type { CsvCells, CsvColumn, LoadProgress } from '../load/options.ts';
 import { countOf } from './quantities.ts';
 

@@ -1,8 +1,7 @@
 /** Tries the remedies of a fault on the start of the file, so that an error offers none that is known to fail. */
 
-import { findLayout } from './csv-layout.ts';
+import { findLayout, type LoadRemedy, ReadFault } from '@fleetmq/record/rows';
 import { Table } from './csv-table.ts';
-import { type LoadRemedy, ReadFault } from './fault.ts';
 import type { CsvOptions } from './options.ts';
 
 /** Returns any other error as it is. */

@@ -4,9 +4,17 @@
  *
  * The survey keeps the first cell with each trait, so it can also decide for the file as it was up to an earlier line.
  */
-import { excerpt } from '@fleetmq/record/rows';
-import { booleanOf, type DecimalMark, hasBareExponent, isInteger, isMissing, numberOf } from './csv-cells.ts';
-import { type LoadRemedy, ReadFault } from './fault.ts';
+import {
+  booleanOf,
+  type DecimalMark,
+  excerpt,
+  hasBareExponent,
+  isInteger,
+  isMissing,
+  type LoadRemedy,
+  numberOf,
+  ReadFault,
+} from '@fleetmq/record/rows';
 import type { CsvCell, CsvCells, CsvColumn, CsvOptions } from './options.ts';
 
 /** `empty` and `integer` are still open: a cell after the survey can settle the type or the decimal mark. */

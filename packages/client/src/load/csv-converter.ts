@@ -5,10 +5,9 @@
  * A load's checkpoint holds a checksum of this output. For loads to resume across releases, the same input and plan
  * must keep giving the same bytes.
  */
-import { isBlank } from '@fleetmq/record/rows';
-import { booleanOf, hasBareExponent, isInteger, isMissing, numberOf } from './csv-cells.ts';
+
+import { booleanOf, hasBareExponent, isBlank, isInteger, isMissing, type Layout, numberOf } from '@fleetmq/record/rows';
 import { CellTally, type ColumnNotes, ColumnSurvey, type NumberContext, type Reading } from './csv-column-survey.ts';
-import type { Layout } from './csv-layout.ts';
 import { Table } from './csv-table.ts';
 import type { CsvColumn } from './options.ts';
 import type { FieldReading } from './schema.ts';

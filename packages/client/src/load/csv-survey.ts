@@ -1,10 +1,9 @@
 /** The first pass over a CSV file, or over a sample of it: checks every row, and decides how each column is read. */
-import { excerpt } from '@fleetmq/record/rows';
+
+import { excerpt, type Layout, ReadFault } from '@fleetmq/record/rows';
 import { ColumnSurvey } from './csv-column-survey.ts';
 import type { CsvPlan } from './csv-converter.ts';
-import type { Layout } from './csv-layout.ts';
 import { Table } from './csv-table.ts';
-import { ReadFault } from './fault.ts';
 import type { CsvOptions } from './options.ts';
 import type { FieldReadings } from './schema.ts';
 

@@ -1,9 +1,17 @@
 /** Reads the data rows of a CSV file from pieces of bytes, and checks that each fits the header. */
-import { cellsOf, isBlank, scanRow } from '@fleetmq/record/rows';
-import { shapeOf } from './csv-cells.ts';
+
+import {
+  cellsOf,
+  isBlank,
+  type Layout,
+  type LoadRemedy,
+  noQuoting,
+  ReadFault,
+  scanRow,
+  shapeOf,
+  syntaxFault,
+} from '@fleetmq/record/rows';
 import { CellTally } from './csv-column-survey.ts';
-import type { Layout } from './csv-layout.ts';
-import { type LoadRemedy, noQuoting, ReadFault, syntaxFault } from './fault.ts';
 import type { CsvOptions } from './options.ts';
 import { RowBuffer } from './rows.ts';
 

@@ -3,12 +3,12 @@
  * and types the columns, and the second converts them to NDJSON. A source that can be read only once gets a first pass
  * over a sample. Nothing is yielded before the first pass has succeeded.
  */
+
+import { findLayout, ReadFault } from '@fleetmq/record/rows';
 import { type Checksum, concatBytes, pause, type Timers } from '@fleetmq/shared';
 import { withTriedRemedies } from './csv-advice.ts';
 import { Converter, type CsvPlan } from './csv-converter.ts';
-import { findLayout } from './csv-layout.ts';
 import { Survey } from './csv-survey.ts';
-import { ReadFault } from './fault.ts';
 import type { CsvColumn, CsvLayout, ReadOptions } from './options.ts';
 import type { FieldReadings } from './schema.ts';
 import { isRereadable, type LoadSource, piecesOf } from './source.ts';

@@ -1,7 +1,8 @@
 /** The error of a stopped load, with the progress that is needed to resume it. */
+
+import type { LoadRemedy, ReadFault } from '@fleetmq/record/rows';
 import { DomainError } from '@fleetmq/shared';
 import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
-import type { LoadRemedy, ReadFault } from './fault.ts';
 import type { LoadProgress } from './options.ts';
 
 /** A load has stopped. To resume it, call `load()` again with `progress.loadId` and the input from its start. */

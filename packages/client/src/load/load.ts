@@ -11,14 +11,13 @@
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type LoadChunkRequestSchema, type LoadChunkResponse, StreamingService } from '@fleetmq/gen/streaming/stream';
-import { readNdjsonRow } from '@fleetmq/record/rows';
+import { ReadFault, readNdjsonRow, syntaxFault } from '@fleetmq/record/rows';
 import { concatBytes, DomainError, errorName, gather, randomId, whenAborted } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
-import { ReadFault, syntaxFault } from './fault.ts';
 import { LoadInput } from './input.ts';
 import { LoadError } from './load-error.ts';
 import { type CsvLayout, checkLoadOptions, type LoadOptions, type LoadProgress } from './options.ts';

@@ -1,11 +1,12 @@
 /** The options, results and errors of `client.load()` and `previewLoad()`. */
+
+import type { LoadRemedy } from '@fleetmq/record/rows';
 import { DomainError } from '@fleetmq/shared';
 import type { TopicSchema } from '../admin/schemas.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { boundsRules, checkCall } from '../options/call-bounds.ts';
 import { checkOptions, checkValue, is } from '../options/check-options.ts';
 import { isBytes } from '../values/serde.ts';
-import type { LoadRemedy } from './fault.ts';
 
 /** The options that decide which records an input holds. */
 export interface ReadOptions {

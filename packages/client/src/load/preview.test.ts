@@ -95,6 +95,7 @@ test('faults without a remedy name their line and cause', async () => {
     ['"Sales" report\na,b\n1,2\n', /^line 1: text follows the closing quote/],
     ['id,t\n1,"say \\"hi\\", ok"\n', /^line 2: a backslash does not escape a quote in CSV: replace each \\" with ""$/],
     [',0,1\n0,0.5,0.25\n', /\["", "0", "1"\] looks like data/],
+    ['a,b\n1,x\0\n', /^line 2: the text contains a NUL byte: .* to UTF-8$/],
     ['{"a":1,"b":2}\n', /looks like JSON/],
     ['["a",1]\n["b",2]\n', /looks like JSON/],
   ];

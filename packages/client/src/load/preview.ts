@@ -1,11 +1,10 @@
 /** The dry run of a load. It reads the input with the code that `client.load()` uses, and needs no cluster. */
-import { readNdjsonRow } from '@fleetmq/record/rows';
+import { ReadFault, readNdjsonRow, syntaxFault } from '@fleetmq/record/rows';
 import { Mismatch } from '@fleetmq/schema';
 import { gather, whenAborted } from '@fleetmq/shared';
 import { valueCodecOf } from '../admin/value-codec.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
-import { ReadFault, syntaxFault } from './fault.ts';
 import { LoadInput } from './input.ts';
 import { LoadError } from './load-error.ts';
 import { checkPreviewOptions, type LoadPreview, type PreviewOptions } from './options.ts';

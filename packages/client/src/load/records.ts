@@ -3,7 +3,7 @@
  * batch of its own, so the bytes that a checkpoint covers do not depend on how the source is cut into pieces.
  */
 import { BatchBuilder } from '@fleetmq/record';
-import { readLine } from '@fleetmq/record/rows';
+import { ReadFault, readLine } from '@fleetmq/record/rows';
 import { type Checksum, concatBytes, isDomainError, WireWriter } from '@fleetmq/shared';
 import { toTimestampMs } from '../producer/record-fields.ts';
 import {
@@ -12,7 +12,6 @@ import {
   readExportedRecord,
   resultsOpening,
 } from '../values/record-json.ts';
-import { ReadFault } from './fault.ts';
 import { RowBuffer } from './rows.ts';
 
 export class ExportReader {

@@ -1,6 +1,7 @@
 /** Joins pieces of a text file into complete rows, and counts their lines. */
+
+import { ReadFault } from '@fleetmq/record/rows';
 import { concatBytes } from '@fleetmq/shared';
-import { ReadFault } from './fault.ts';
 
 /** Returns undefined if the row at `start` may continue after `bytes`. */
 type RowReader = (bytes: Uint8Array, start: number, line: number) => { next: number; lines: number } | undefined;

@@ -1,7 +1,10 @@
 /**
  * Splits CSV into rows and cells as RFC 4180 describes, with any one-byte delimiter. A quote inside an unquoted cell is
  * text, as in `5" disk`, but text after a closing quote is an error, because it usually means that a quote was left open.
- * General-purpose parsers accept both or neither, and do not report where an incomplete row starts.
+ *
+ * A load resumes at a byte position, so where a row ends and what its cells are must never change. That rules out Papa
+ * Parse, which allows one kind of line ending in a file, and splits `1, "a, b"` into three cells. csv-parse accepts
+ * both kinds of stray quote or neither, and needs three times the CPU time.
  */
 import { excerpt } from '@fleetmq/shared';
 import { type RowExtent, RowSyntaxError } from './row.ts';

@@ -40,6 +40,13 @@ for (const [name, text] of Object.entries(savedAs)) {
   test(`CSV with ${name} loads like a clean file`, () => assert.deepEqual(readCsv(text), clean));
 }
 
+test('the header of an ordinary table is found after one row, and any other after 50', () => {
+  const lineOf = (text) => findHeader(Buffer.from(text), false, defaults)?.line;
+  assert.deepEqual([lineOf('a,b\n'), lineOf('a,b\nx,y\n')], [undefined, 1]);
+  const titled = (rows) => `Prices\na,b\n${'1,2\n'.repeat(rows - 2)}`;
+  assert.deepEqual([lineOf(titled(49)), lineOf(titled(50))], [undefined, 2]);
+});
+
 test('cells keep their digits, and only plain numbers and booleans stop being text', () => {
   const cells = { '007': '"007"', '9007199254740993': '9007199254740993', '1.10': '1.10', '1.2E+10': '1.2E+10' };
   Object.assign(cells, {
@@ -91,9 +98,10 @@ test('a file that is not usable CSV is refused with the cause', () => {
     ['PK\x03\x04\x14\0', /Office file/],
     ['Who,,What\nid,name,price\n1,x,2\n', /^line 1: either this row or line 2 could be the header/],
     [Buffer.from('Größe;Preis\nM;x\nL;y\n', 'latin1'), /^line 1: the text is not UTF-8/],
-    ['1,2\n3,4\n', /found only numbers/],
+    ['1,2\n3,4\n', /^line 1: .* looks like data; add a header row .*, or set csv.header_line to 1 if/],
+    ['a;b, c\nx;1,5\n', /^line 1: either .* the delimiter; set csv.delimiter to ";" to read/],
     ['{"a":1,"b":2}\n{"a":3,"b":4}\n', /looks like JSON/],
-    ['Sales, May\na,b,c\n1,2,3\n', /^line 2: .*csv.header_line/],
+    ['Sales, May\na,b,c\n1,2,3\n', /^line 1: .*set csv.header_line to 2/],
     ['a;b\nx;1,234\n', /^line 2: 1,234 in column "b" .*csv.decimal_mark/],
   ];
   for (const [input, message] of refusals) assert.match(readCsv(input).join('|'), message);

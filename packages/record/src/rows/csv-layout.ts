@@ -1,13 +1,30 @@
 /**
- * Finds the delimiter and the header of a CSV file from its first rows. Where two layouts are plausible it must not
- * pick one: it throws a ReadFault with the option for each. A row that cannot be parsed is never skipped as a title.
+ * Finds the delimiter and the header of a CSV file from its first rows, for the client and the gateway. Where two
+ * layouts are plausible it must not pick one: it throws a ReadFault with the option for each. A row that cannot be
+ * parsed is never skipped as a title.
  */
-import { cellsOf, columnNames, excerpt, isBlank, scanRow } from '@fleetmq/record/rows';
+import { excerpt } from '@fleetmq/shared';
 import { type Shape, shapeOf } from './csv-cells.ts';
+import { cellsOf, columnNames, isBlank, scanRow } from './csv-syntax.ts';
 import { type LoadRemedy, ReadFault, syntaxFault } from './fault.ts';
-import type { CsvLayout, CsvOptions } from './options.ts';
 
-export interface Layout extends CsvLayout {
+/** The members of the client's `CsvOptions` that affect the layout. */
+interface LayoutOptions {
+  readonly delimiter?: string | undefined;
+  readonly headerLine?: number | undefined;
+  readonly columns?: readonly string[] | undefined;
+  readonly quoting?: boolean | undefined;
+  readonly skipFooter?: number | undefined;
+  readonly nullValues?: readonly string[] | undefined;
+}
+
+/** The client's `CsvLayout` describes the members that it reports. */
+export interface Layout {
+  readonly delimiter: string;
+  readonly headerLine: number;
+  readonly titleRows: number;
+  readonly columns: readonly string[];
+  readonly otherDelimiter?: string | undefined;
   /** The header's cells as written, or the names that the caller gave. */
   readonly cells: readonly string[];
   /** The position and line at which the data starts. */
@@ -40,17 +57,8 @@ const sampleRowsMax = 50;
 const metadataRowsMax = 10;
 
 /** `bytes` start at position 0. Returns undefined for a file without rows. */
-export function findLayout(bytes: Uint8Array, isLast: boolean, options: CsvOptions): Layout | undefined {
-  const head = String.fromCharCode(...bytes.subarray(0, 16)).replace(/^\xef\xbb\xbf/, '');
-  if (/^\[? *\{ *"|^\[ *["[]/.test(head)) throw new ReadFault(1, 'the input looks like JSON, not CSV');
-  // Excel reads the delimiter from a first line such as `sep=;`.
-  const declared = /^"?sep=([\t!#-~])"?[\r\n,;\t]/i.exec(head)?.[1];
-  const { start, skipped } = skipTo(bytes, isLast, Math.max(options.headerLine ?? 1, declared === undefined ? 1 : 2));
-  const fixed = options.delimiter || declared;
-  const samples = (fixed === undefined ? delimiters : [fixed]).map((delimiter) => ({
-    delimiter,
-    rows: sampleRows(bytes, isLast, start, delimiter, options),
-  }));
+export function findLayout(bytes: Uint8Array, isLast: boolean, options: LayoutOptions): Layout | undefined {
+  const { samples, start, skipped } = sampleStart(bytes, isLast, options);
   const { delimiter, rows } = chooseDelimiter(samples);
   if (rows.length === 0) {
     if (!isLast) throw new ReadFault(start.line, `no row ends within the first ${bytes.length} bytes`);
@@ -66,7 +74,7 @@ export function findLayout(bytes: Uint8Array, isLast: boolean, options: CsvOptio
   const header = rows[index] as Row;
   if (header.fault !== undefined) throw header.fault;
   const cells = options.columns ?? header.cells;
-  const titleRows = index + skipped - (declared === undefined ? 0 : 1);
+  const titleRows = index + skipped;
   const layout = {
     delimiter,
     headerLine: header.line,
@@ -75,8 +83,43 @@ export function findLayout(bytes: Uint8Array, isLast: boolean, options: CsvOptio
     cells,
     data: header.next,
   };
-  const otherDelimiter = fixed === undefined && cells.length === 1 ? findOtherDelimiter(rows) : undefined;
+  const otherDelimiter = samples.length > 1 && cells.length === 1 ? findOtherDelimiter(rows) : undefined;
   return otherDelimiter === undefined ? layout : { ...layout, otherDelimiter };
+}
+
+/**
+ * Whether the start of a stream has enough rows for `findLayout`. An ordinary table needs only its header and one row,
+ * so that a slow stream is not held back.
+ */
+export function showsLayout(bytes: Uint8Array, options: LayoutOptions): boolean {
+  const { samples } = sampleStart(bytes, false, options);
+  return samples.filter(isOrdinary).length === 1 || samples.every(({ rows }) => rows.length === sampleRowsMax);
+}
+
+function isOrdinary({ rows: [header, first] }: Sample): boolean {
+  if (header === undefined || first === undefined || first.followsBlank) return false;
+  const isLabel = header.cells[0]?.trimEnd().endsWith(':') === true;
+  const isNamed = header.filled > 1 && header.shapes.every((shape) => shape === 'name');
+  return isNamed && !isLabel && first.cells.length === header.filled;
+}
+
+/** Splits the first rows with each possible delimiter. `skipped` counts the titles above `headerLine`. */
+function sampleStart(
+  bytes: Uint8Array,
+  isLast: boolean,
+  options: LayoutOptions,
+): { samples: Sample[]; start: Position; skipped: number } {
+  const head = String.fromCharCode(...bytes.subarray(0, 16)).replace(/^\xef\xbb\xbf/, '');
+  if (/^\[? *\{ *"|^\[ *["[]/.test(head)) throw new ReadFault(1, 'the input looks like JSON, not CSV');
+  // Excel reads the delimiter from a first line such as `sep=;`.
+  const declared = /^"?sep=([\t!#-~])"?[\r\n,;\t]/i.exec(head)?.[1];
+  const { start, skipped } = skipTo(bytes, isLast, Math.max(options.headerLine ?? 1, declared === undefined ? 1 : 2));
+  const fixed = options.delimiter || declared;
+  const samples = (fixed === undefined ? delimiters : [fixed]).map((delimiter) => ({
+    delimiter,
+    rows: sampleRows(bytes, isLast, start, delimiter, options),
+  }));
+  return { samples, start, skipped: declared === undefined ? skipped : skipped - 1 };
 }
 
 /** For a file that is read as one column: a character that splits each of its rows into equally many cells. */
@@ -104,7 +147,7 @@ function sampleRows(
   isLast: boolean,
   start: Position,
   delimiter: string,
-  options: CsvOptions,
+  options: LayoutOptions,
 ): Row[] {
   const { quoting, skipFooter = 0, nullValues = [] } = options;
   const rows: Row[] = [];

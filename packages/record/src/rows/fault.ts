@@ -1,6 +1,6 @@
-/** Why the client cannot read a load's input, with the options that would settle it as data that a UI can offer. */
-import { RowSyntaxError } from '@fleetmq/record/rows';
+/** Why a load's input cannot be read, with the options that would settle it as data that a UI can offer. */
 import { DomainError } from '@fleetmq/shared';
+import { RowSyntaxError } from './row.ts';
 
 /** An option that resolves a fault if its condition holds. */
 export interface LoadRemedy {
@@ -29,7 +29,8 @@ export class ReadFault extends DomainError {
   /** The message without its remedies. */
   readonly problem: string;
   readonly remedies: readonly LoadRemedy[];
-  readonly #text: string;
+  /** The message without its line and its remedies. */
+  readonly text: string;
 
   constructor(line: number | undefined, text: string, remedies: readonly LoadRemedy[] = []) {
     const problem = line === undefined ? text : `line ${line}: ${text}`;
@@ -38,11 +39,11 @@ export class ReadFault extends DomainError {
     this.line = line;
     this.problem = problem;
     this.remedies = remedies;
-    this.#text = text;
+    this.text = text;
   }
 
   withRemedies(remedies: readonly LoadRemedy[]): ReadFault {
-    return new ReadFault(this.line, this.#text, remedies);
+    return new ReadFault(this.line, this.text, remedies);
   }
 }
 
@@ -66,5 +67,7 @@ const remediesBySyntax: Readonly<Record<RowSyntaxError['kind'], readonly LoadRem
 /** Rethrows anything that is not a syntax error. */
 export function syntaxFault(error: unknown, line: number): ReadFault {
   if (!(error instanceof RowSyntaxError)) throw error;
-  return new ReadFault(line, error.message, remediesBySyntax[error.kind]);
+  // UTF-16 would have failed on its first line.
+  const isStrayNul = error.kind === 'nul' && line > 1;
+  return new ReadFault(line, error.message, isStrayNul ? [] : remediesBySyntax[error.kind]);
 }
