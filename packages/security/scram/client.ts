@@ -2,6 +2,7 @@
  * Logs in with SCRAM-SHA-256 (RFC 5802, RFC 7677), without channel binding. The password never leaves the client, and a
  * login succeeds only if the server also proves that it knows the user's credential.
  */
+import { base64Decode, base64Encode } from '@bufbuild/protobuf/wire';
 import { DomainError } from '@fleetmq/shared';
 import { deriveKeys, hmac, isIterationCount, type ScramKeys, scramMechanism, utf8 } from './credential.ts';
 import { saslprep } from './saslprep.ts';
@@ -55,17 +56,17 @@ export class ScramClient {
     const clientFinal = `c=biws,r=${nonce}`;
     const authMessage = `${clientFirst},${serverFirst},${clientFinal}`;
     const proof = (await hmac(storedKey, authMessage)).map((byte, index) => byte ^ (clientKey[index] as number));
-    const response = await send(`${clientFinal},p=${base64(proof)}`, challenge.conversationId);
+    const response = await send(`${clientFinal},p=${base64Encode(proof)}`, challenge.conversationId);
 
     const [verifier] = new TextDecoder().decode(response.authData).split(',');
-    if (verifier === `v=${base64(await hmac(serverKey, authMessage))}`) return response;
+    if (verifier === `v=${base64Encode(await hmac(serverKey, authMessage))}`) return response;
     throw invalidServer("it did not prove that it knows the user's credential");
   }
 
   async #keys(salt: string, iterations: number): Promise<ScramKeys> {
     const parameters = `${salt},${iterations}`;
     if (this.#cached?.parameters === parameters) return this.#cached.keys;
-    const keys = await deriveKeys(this.#password, fromBase64(salt), iterations);
+    const keys = await deriveKeys(this.#password, base64Decode(salt), iterations);
     this.#cached = { parameters, keys };
     return keys;
   }
@@ -91,7 +92,7 @@ export async function fetchParameters(
   const authData = utf8(`n,,${clientFirstOf(username, nonce)}`);
   const challenge = await authenticate({ mechanism: scramMechanism, authData, conversationId: new Uint8Array() });
   const { salt, iterations } = parseServerFirst(new TextDecoder().decode(challenge.authData), nonce);
-  return { salt: fromBase64(salt), iterations };
+  return { salt: base64Decode(salt), iterations };
 }
 
 /** The name is sent as it is. The server applies SASLprep, after it has looked for an exact match. */
@@ -100,7 +101,7 @@ function clientFirstOf(username: string, nonce: string): string {
 }
 
 function newNonce(): string {
-  return base64(crypto.getRandomValues(new Uint8Array(18)));
+  return base64Encode(crypto.getRandomValues(new Uint8Array(18)));
 }
 
 function parseServerFirst(message: string, clientNonce: string): { nonce: string; salt: string; iterations: number } {
@@ -118,12 +119,4 @@ function parseServerFirst(message: string, clientNonce: string): { nonce: string
 
 function invalidServer(reason: string): DomainError {
   return new DomainError('UNAUTHENTICATED', `the server failed the SCRAM login: ${reason}`);
-}
-
-function base64(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes));
-}
-
-function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 }

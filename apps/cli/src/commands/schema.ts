@@ -7,7 +7,6 @@ import {
   findSchema,
   jsonSchemaText,
   outlineMessages,
-  toBase64,
 } from '@fleetmq/client/formats';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { CommandError, exitCode, UsageError } from '../failure.ts';
@@ -136,7 +135,7 @@ export async function getSchema(
   const isProtobuf = schema.format === 'protobuf';
   if (out === undefined) {
     const body = isProtobuf
-      ? { messages: outlineMessages(schema), content: { base64: toBase64(content) } }
+      ? { messages: outlineMessages(schema), content: { base64: content.toBase64() } }
       : { content: new TextDecoder().decode(content) };
     await printOne(terminal, options.output, { ...summary, ...body }, () => [titleOf(schema), ...bodyOf(schema)]);
   } else if (out !== '-') {

@@ -1,6 +1,6 @@
 /** Aggregates of a topic as a chart and a table, which can follow new records. The query is in the URL. */
 
-import { escapeText } from '@fleetmq/client/formats';
+import { escapeText, parseDuration } from '@fleetmq/client/formats';
 import type { QueryColumn, QueryOptions, QueryProgress, QueryRow } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatCount, formatTime, plural } from '../format.ts';
@@ -40,13 +40,6 @@ const ranges = [
   ['1d', 'Last day'],
   ['7d', 'Last 7 days'],
 ] as const;
-
-function parseDuration(text: string): number | undefined {
-  if (text === '') return undefined;
-  const unitMs = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }[/^[1-9]\d*([smhd])$/.exec(text)?.[1] ?? ''];
-  if (unitMs === undefined) throw new Error(`invalid duration "${text}": expected a number with s, m, h or d`);
-  return Number.parseInt(text, 10) * unitMs;
-}
 
 function expressionsOf({ select, by, where }: Pick<Spec, 'select' | 'by' | 'where'>) {
   const groupBy = linesOf(by);
@@ -146,8 +139,8 @@ class Aggregate {
 
   /** An aggregate has no page token, so each call reads the whole range. The last rows stay on screen meanwhile. */
   async read(topic: string, spec: Spec, follow: boolean, { client, signal, changed }: StreamContext): Promise<void> {
-    this.windowMs = parseDuration(spec.window);
-    const lastMs = parseDuration(spec.last);
+    this.windowMs = spec.window === '' ? undefined : parseDuration(spec.window);
+    const lastMs = spec.last === '' ? undefined : parseDuration(spec.last);
     // The range starts at a window's start, or the first window would be incomplete.
     const startMs = lastMs && Math.floor((Date.now() - lastMs) / (this.windowMs ?? 1)) * (this.windowMs ?? 1);
     const options = { ...expressionsOf(spec), topic, windowMs: this.windowMs, follow, signal };

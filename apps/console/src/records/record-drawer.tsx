@@ -1,5 +1,5 @@
 /** One record in full. Its contents are only ever rendered as text nodes. */
-import { escapeLines, escapeText, recordToJson, toBase64, toText } from '@fleetmq/client/formats';
+import { base64Encode, escapeLines, escapeText, recordToJson, toText } from '@fleetmq/client/formats';
 import type { QueryRecord } from '@fleetmq/client/web';
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
@@ -121,7 +121,7 @@ export function Headers({ headers }: Pick<QueryRecord, 'headers'>) {
         <h3>Headers</h3>
         <CopyButton
           label="the headers"
-          text={() => headers.map(({ key, value }) => `${key}=${toText(value) ?? toBase64(value)}`).join('\n')}
+          text={() => headers.map(({ key, value }) => `${key}=${toText(value) ?? base64Encode(value)}`).join('\n')}
         />
       </div>
       <pre class="content">{headers.map(({ key, value }) => `${escapeText(key)}: ${preview(value)}`).join('\n')}</pre>
@@ -159,7 +159,7 @@ export function Content({ title, bytes, json }: { title: string; bytes: Uint8Arr
           <Segments names={Object.keys(views)} current={view} onChange={setView} />
           <CopyButton
             label={`the ${title.toLowerCase()}${wholeText === undefined ? ' as base64' : ''}`}
-            text={() => wholeText ?? toBase64(bytes)}
+            text={() => wholeText ?? base64Encode(bytes)}
           />
         </div>
       </div>

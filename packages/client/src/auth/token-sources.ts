@@ -1,6 +1,7 @@
 /**
  * Obtains bearer tokens, by logging in with a password or by asking the application, and finds out when they expire.
  */
+import { base64Encode } from '@bufbuild/protobuf/wire';
 import { AuthService, type WhoAmIResponse } from '@fleetmq/gen/client/auth';
 import type { ScramClient } from '@fleetmq/security/scram';
 import { type Clock, DomainError, isDomainError } from '@fleetmq/shared';
@@ -70,7 +71,7 @@ export class PasswordSource implements TokenSource {
         }),
       );
       const lifetimeMs = expiresIn === undefined ? Number.POSITIVE_INFINITY : durationMs(expiresIn);
-      return { value: base64url(sessionToken), expiresAtMs: sentAtMs + lifetimeMs };
+      return { value: base64Encode(sessionToken, 'url'), expiresAtMs: sentAtMs + lifetimeMs };
     } catch (thrown) {
       const cause = toClientError(thrown);
       const text = `cannot log in as ${JSON.stringify(username)}: ${cause.message}`;
@@ -127,9 +128,4 @@ function expiryOf({ expiresAt, expiresIn }: WhoAmIResponse, sentAtMs: number, cl
   const leftMs = expiresAt === undefined ? 0 : durationMs(expiresAt) - clock.wallMs();
   // The cluster has just accepted the token. If it seems to have expired, this clock is fast.
   return leftMs > 0 ? clock.monotonicMs() + leftMs : Number.POSITIVE_INFINITY;
-}
-
-function base64url(bytes: Uint8Array): string {
-  const base64 = btoa(String.fromCharCode(...bytes));
-  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }

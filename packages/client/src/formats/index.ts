@@ -1,4 +1,5 @@
 /** The text formats and views that the command line and the web console share. */
+export { base64Encode } from '@bufbuild/protobuf/wire';
 export { binaryFormatOf, headOf } from '@fleetmq/record/rows';
 export { formatPartitionRanges, parseDuration, parsePartitionRange } from '@fleetmq/shared';
 export { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from '../admin/value-codec.ts';
@@ -11,7 +12,6 @@ export {
   isExport,
   readExportedRecord,
   recordToJson,
-  toBase64,
 } from '../values/record-json.ts';
 export { backupHealthOf, describeTopicBackup } from './backup.ts';
 export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';

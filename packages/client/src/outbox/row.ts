@@ -1,11 +1,12 @@
 /** Converts between a job and its row. Both directions check the options, because any program can insert rows with SQL. */
+import { base64Encode } from '@bufbuild/protobuf/wire';
 import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import { delayOf } from '../queues/job.ts';
 import { checkJobOptions, type JobOptions, queueNameRule } from '../queues/job-options.ts';
-import { fromBase64, toBase64 } from '../values/record-json.ts';
+import { fromBase64 } from '../values/record-json.ts';
 import { codec, isBytes } from '../values/serde.ts';
 
 export interface NewRow {
@@ -42,12 +43,12 @@ export function rowOf(queue: string, value: unknown, given: JobOptions, nowMs: n
   const { key = null, headers, ...options } = checkJobOptions('outbox.add()', given);
   if (key !== null) checkArgument('key', key, is.string);
   delayOf(options, nowMs);
-  const pairs = headers && toHeaders(headers).map((header) => [header.key, { base64: toBase64(header.value) }]);
+  const pairs = headers && toHeaders(headers).map((header) => [header.key, { base64: base64Encode(header.value) }]);
   return {
     queue,
     key,
     value: isBytes(value) ? null : codec.string.decode(json.encode(value)),
-    bytes: isBytes(value) ? toBase64(value) : null,
+    bytes: isBytes(value) ? base64Encode(value) : null,
     options: JSON.stringify({ ...options, headers: pairs }),
   };
 }

@@ -4,9 +4,9 @@
  * Such a record never left the client, so the work can create the topic and send it again. A transaction must never commit without
  * a record that its work has sent, so each refused record needs its own later send with the same contents.
  */
+import { base64Encode } from '@bufbuild/protobuf/wire';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, jobDelayHeader } from '@fleetmq/shared';
-import { toBase64 } from '../values/record-json.ts';
 import type { Accepted } from './record.ts';
 
 /** Beyond this size of the remembered records, a refusal fails the transaction permanently. */
@@ -63,9 +63,9 @@ export class MissedRecords {
 function contentsOf({ key, value, headers = [], partition, hasOwnTime, timestampMs }: Accepted): string {
   const ownHeaders = headers.filter((header, index) => !variesBySend(header, headers[index - 1]));
   return JSON.stringify({
-    key: key && toBase64(key),
-    value: value && toBase64(value),
-    headers: ownHeaders.map((header) => [header.key, toBase64(header.value)]),
+    key: key && base64Encode(key),
+    value: value && base64Encode(value),
+    headers: ownHeaders.map((header) => [header.key, base64Encode(header.value)]),
     partition,
     timestampMs: hasOwnTime ? timestampMs : undefined,
   });

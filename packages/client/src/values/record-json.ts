@@ -12,10 +12,11 @@
  * another version.
  */
 
+import { base64Decode, base64Encode } from '@bufbuild/protobuf/wire';
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';
 import { DomainError } from '@fleetmq/shared';
-import { fromLatin1, isWellFormed, toLatin1 } from '@fleetmq/shared/internal';
+import { isWellFormed } from '@fleetmq/shared/internal';
 import { escapeJson, toText } from './escape.ts';
 
 /** What the records of a consumer, a query and an event feed have in common. */
@@ -102,18 +103,14 @@ function checksumOf(value: unknown): string {
 }
 
 export function bytesToJson(bytes: Uint8Array): JsonBytes {
-  return toText(bytes) ?? { base64: toBase64(bytes) };
-}
-
-export function toBase64(bytes: Uint8Array): string {
-  return btoa(toLatin1(bytes));
+  return toText(bytes) ?? { base64: base64Encode(bytes) };
 }
 
 /** Accepts both alphabets, white space and missing padding. Returns undefined for anything else. */
 export function fromBase64(text: string): Uint8Array | undefined {
   const digits = /^([\w+/-]*)={0,2}$/.exec(text.replace(/\s/g, ''))?.[1];
   if (digits === undefined || digits.length % 4 === 1) return undefined;
-  return fromLatin1(atob(digits.replaceAll('-', '+').replaceAll('_', '/')));
+  return base64Decode(digits);
 }
 
 /** Whether a file's first record is an exported one. Undefined if `start` ends before that is known. */
