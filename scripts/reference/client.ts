@@ -23,7 +23,7 @@ const subjects: readonly Subject[] = [
     file: 'producing.md',
     title: 'Producer API',
     guide: '[Producing](../../using/producing.md)',
-    sources: /^(producer|transactions|load)\//,
+    sources: /^(producer|transactions|load)\/|\/record\/src\/rows\//,
   },
   {
     file: 'consuming.md',
