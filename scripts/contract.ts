@@ -15,7 +15,7 @@ interface Finding {
   readonly message: string;
 }
 
-/** The names of the images, such as `0.6.0` and `design`. */
+/** The names of the images, such as `0.9.0` and `design`. */
 export const baselines: readonly string[] = globSync('proto/baseline/*.binpb', { cwd: root })
   .map((path) => basename(path, '.binpb'))
   .sort();
@@ -39,11 +39,10 @@ const releasedDefaults: readonly Finding[] = [
   gainedPresence('client/consumer', 'SubscribeRequest', 5, 'isolation_level'),
   gainedPresence('client/consumer', 'ListOffsetsRequest', 4, 'isolation_level'),
 ];
-const releasesWithoutPresence = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'];
 
 const exceptions: Readonly<Record<string, readonly Finding[]>> = {
   design: [...tombstones, ...designDefaults],
-  ...Object.fromEntries(releasesWithoutPresence.map((release) => [release, releasedDefaults])),
+  '0.9.0': releasedDefaults,
 };
 
 /** The exit code with which buf reports findings. Any other failure means that it has not compared anything. */

@@ -29,9 +29,9 @@ test("CI runs every test of a release's stored data, and the upgrade from the la
   const readers = files.filter(
     (file) =>
       file.startsWith('test/releases/') &&
-      /\/testing\/release\.ts';|testUpgradeFrom\(.*lastRelease/.test(sourceOf(file)),
+      (sourceOf(file).includes("/testing/release.ts';") || file.endsWith('/upgrade.test.ts')),
   );
-  assert.ok(readers.some((file) => file.startsWith('test/releases/upgrade-')));
+  assert.ok(readers.includes('test/releases/upgrade.test.ts'));
   assert.deepEqual(
     readers.filter((file) => tierOf(file) === 'full'),
     [],

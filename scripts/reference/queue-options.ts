@@ -121,7 +121,6 @@ function tableEntry(setting: SettingWithOption): string {
     choices: type === 'choice' && `[${choicesOf(setting).join(', ')}]`,
     per: option.per && quoted(option.per),
     takesFalse: takesFalse(setting),
-    release: option.release && quoted(option.release),
     field: option.field && quoted(option.field),
     reportsZero: option.field !== undefined && canBeZero && defaultValue !== '0',
   };

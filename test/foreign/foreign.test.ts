@@ -84,7 +84,7 @@ describe('clients generated from the oldest baseline', () => {
     ];
     await bufCurl('grpc', 'ProducerService/ProduceStream', { topicPartition, records, acks: 'ACK_ALL' });
     // A later image distinguishes an empty value from an absent one.
-    const laterImage = designImage.replace('design.binpb', '0.1.0.binpb');
+    const laterImage = designImage.replace('design.binpb', '0.9.0.binpb');
     const fetched = await bufCurl('grpc', 'ConsumerService/Fetch', { partitions: [{ topicPartition }] }, laterImage);
     assert.deepEqual(fetched.partitions[0].batches[0].records, [{ key: 'YQ==', value: 'dg==' }, { key: 'Yg==' }]);
   });

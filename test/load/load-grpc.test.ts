@@ -1,4 +1,4 @@
-/** Bulk loads from a plain gRPC client that has only the contract of release 0.1.0. */
+/** Bulk loads from a plain gRPC client that has only the contract of the last release. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
@@ -11,7 +11,7 @@ import { type Client, credentials, loadPackageDefinition, status } from '@grpc/g
 import { loadFileDescriptorSetFromBuffer } from '@grpc/proto-loader';
 import { assertLoaded, bytesOf, jsonLines } from './testing/load.ts';
 
-const image = readFileSync(new URL('../../proto/baseline/0.1.0.binpb', import.meta.url));
+const image = readFileSync(new URL('../../proto/baseline/0.9.0.binpb', import.meta.url));
 const definition = loadFileDescriptorSetFromBuffer(image, { enums: String, longs: Number, defaults: true });
 const { StreamingService } = loadPackageDefinition(definition).rustmq.streaming;
 let fleet: Fleet;

@@ -215,6 +215,21 @@ test('below its feature level, each option is refused instead of ignored, and wo
   ];
   for (const call of laterCalls)
     await assert.rejects(call(), { code: 'UNSUPPORTED_VERSION', message: /metadata.version/ });
+  await admin.queues.create('held');
+  await fleet.client.queue('held').add('x');
+  const errors = [];
+  const handler = async (job) => {
+    await job.updateValue('y').catch((error) => errors.push(error));
+    throw new PostponeError('429', { delayMs: dayMs, holdQueue: true });
+  };
+  {
+    await using _ = fleet.client.queue('held').work(handler, { onError: (error) => errors.push(error) });
+    await waitFor('the postponed job', async () => (await admin.queues.describe('held')).delayed === 1);
+  }
+  assert.match(
+    errors.map(({ code, message }) => `${code} ${message}`).join(),
+    /^UNSUPPORTED_VERSION updateValue.*,UNSUPPORTED_VERSION .*holdQueue/,
+  );
   await admin.features.update({ levels: { 'metadata.version': 21 } });
   for (const call of laterCalls) await call();
 });

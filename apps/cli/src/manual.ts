@@ -16,8 +16,8 @@ export function pageUrl(path: string, gatewayManual?: string): string {
 }
 
 /**
- * Returns the manual's URL on one of the gateways, if any serves it. Only a request can show that, because a gateway may be
- * older than 0.6.0, have its console turned off, or be behind a proxy that forwards only RPCs. It sends no token or password.
+ * Returns the manual's URL on one of the gateways, if any serves it. Only a request can show that, because a gateway may
+ * have its console turned off, or be behind a proxy that forwards only RPCs. It sends no token or password.
  */
 export async function findGatewayManual(
   addresses: readonly string[],

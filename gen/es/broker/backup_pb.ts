@@ -77,7 +77,7 @@ export type LeaderWatermark = Message<"rustmq.broker.LeaderWatermark"> & {
 
   /**
    * The number of offsets directly below the high watermark whose records no restore needs, such as a coordinator's proofs of
-   * leadership. A partition that lacks only those in the backup is not uploaded. Release 0.5.0 neither sets nor reads it.
+   * leadership. A partition that lacks only those in the backup is not uploaded.
    *
    * @generated from field: uint64 idle_offsets = 5;
    */

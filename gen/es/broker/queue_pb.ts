@@ -661,7 +661,6 @@ export const QueuePeerService: GenService<{
   },
   /**
    * Lets many ReadJobs requests share one call. Each waits until its partition differs from `known`, or changes its leader.
-   * Brokers before release 0.7.0 lack this call.
    *
    * @generated from rpc rustmq.broker.QueuePeerService.ShareReads
    */

@@ -245,7 +245,7 @@ export type CreateTokenResponse = Message<"rustmq.client.CreateTokenResponse"> &
   expiresIn?: Duration | undefined;
 
   /**
-   * The token's subject. Check it, because a server before release 0.5.0 ignores the request's.
+   * The token's subject.
    *
    * @generated from field: string subject = 5;
    */
@@ -455,7 +455,7 @@ export type WhoAmIResponse = Message<"rustmq.client.WhoAmIResponse"> & {
   scope: Grant[];
 
   /**
-   * The result of each of the request's checks, in order. All are true in open mode. Release 0.2.0 returns none.
+   * The result of each of the request's checks, in order. All are true in open mode.
    *
    * @generated from field: repeated bool allowed = 8;
    */
@@ -469,7 +469,7 @@ export type WhoAmIResponse = Message<"rustmq.client.WhoAmIResponse"> & {
   subject: string;
 
   /**
-   * How long the credentials remain valid, for a caller whose clock may be wrong. Absent before release 0.5.0.
+   * How long the credentials remain valid, for a caller whose clock may be wrong.
    *
    * @generated from field: google.protobuf.Duration expires_in = 10;
    */
@@ -554,7 +554,7 @@ export type ListLoginMethodsResponse = Message<"rustmq.client.ListLoginMethodsRe
 
   /**
    * The number of "fleetmq server" processes in the cluster. Separate services count as 1 if they have one broker, and
-   * otherwise as 0. Releases before 0.8.0 never set it.
+   * otherwise as 0.
    *
    * @generated from field: optional uint32 server_count = 7;
    */

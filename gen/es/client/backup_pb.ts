@@ -336,7 +336,7 @@ export type ResumeBackupRequest = Message<"rustmq.client.ResumeBackupRequest"> &
 
   /**
    * Also declares that no other copy of the cluster needs the store, so that expired objects are deleted again. Fails with
-   * INVALID_REQUEST while a copy may still be running. Servers before 0.5.0 ignore it.
+   * INVALID_REQUEST while a copy may still be running.
    *
    * @generated from field: bool reclaim = 3;
    */
@@ -1106,8 +1106,7 @@ export type GetRestoreResponse = Message<"rustmq.client.GetRestoreResponse"> & {
   metadataVersion: bigint;
 
   /**
-   * Whether the topics can be read and written. The old records of tiered topics are copied after that. Servers before
-   * 0.5.0 do not set it.
+   * Whether the topics can be read and written. The old records of tiered topics are copied after that.
    *
    * @generated from field: bool topics_open = 10;
    */

@@ -100,7 +100,7 @@ export type StreamCallsResponse = Message<"rustmq.client.StreamCallsResponse"> &
   error?: ErrorResponse | undefined;
 
   /**
-   * In the first response: calls may wait on this stream, and can be canceled. Releases before 0.7.0 never set it.
+   * In the first response: calls may wait on this stream, and can be canceled.
    *
    * @generated from field: bool takes_long_polls = 4;
    */

@@ -147,7 +147,7 @@ export type ListConditionsResponse = Message<"rustmq.client.ListConditionsRespon
   /**
    * The conditions whose subject the caller may describe, errors first. There are at most 100 of each code, and 1,000 in all.
    * A caller that may describe the cluster also gets the other errors: one per code and type of subject, with the subject
-   * "cluster" and without any name. Gateways of 0.5.0 omit those.
+   * "cluster" and without any name.
    *
    * @generated from field: repeated rustmq.client.Condition conditions = 1;
    */

@@ -315,7 +315,6 @@ export type FetchPartitionResponse = Message<"rustmq.client.FetchPartitionRespon
   /**
    * If the broker cannot decompress the next batch for this client, or the batch is corrupt on its disk or in tiered
    * storage: the offset from which a fetch skips it. Otherwise 0, as it also is while an intact replica may take over.
-   * Brokers before 0.3.0 report it only in error_message.
    *
    * @generated from field: uint64 resume_offset = 12;
    */
@@ -654,7 +653,7 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
   /**
    * With group_id: whether the stream commits where it starts in a partition that has no committed offset, so that a
    * restart skips nothing. If false, the stream never commits, and each stream resolves start again. Default: the
-   * gateway's subscribe.commit-start, which defaults to true. Gateways before 0.6.0 ignore it.
+   * gateway's subscribe.commit-start, which defaults to true.
    *
    * @generated from field: optional bool commit_start = 16;
    */
@@ -671,7 +670,7 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
   /**
    * With group_id: the stream waits while the member has this many offsets uncommitted, over all its partitions. A
    * member that sets it keeps a revoked partition like one that has committed. 0 leaves the number to the member's
-   * pace. Gateways before 0.8.0 ignore it. If the member also joined with a session_timeout, it is removed from the
+   * pace. If the member also joined with a session_timeout, it is removed from the
    * group once it has held up its stream for that long without a commit. A member holds up its stream when it has
    * reached this limit or stopped reading.
    *
@@ -1393,7 +1392,7 @@ export type GroupHeartbeatResponse = Message<"rustmq.client.GroupHeartbeatRespon
   missingTopics: string[];
 
   /**
-   * With assignment: how long the member may take to release a revoked partition. Brokers before 0.8.0 leave it out.
+   * With assignment: how long the member may take to release a revoked partition.
    *
    * @generated from field: google.protobuf.Duration rebalance_timeout = 7;
    */
@@ -1587,7 +1586,7 @@ export type ListGroupsRequest = Message<"rustmq.client.ListGroupsRequest"> & {
 
   /**
    * Lists only groups whose members subscribe to this topic or that have committed offsets in it, and limits their lag
-   * to it. Empty lists all. Brokers of release 0.2.0 or earlier ignore it.
+   * to it. Empty lists all.
    *
    * @generated from field: string topic = 8;
    */
@@ -1877,7 +1876,7 @@ export type GroupMember = Message<"rustmq.client.GroupMember"> & {
   assignment: TopicPartition[];
 
   /**
-   * The topics that the member subscribes to by name. Empty if the coordinator runs release 0.2.0 or earlier.
+   * The topics that the member subscribes to by name.
    *
    * @generated from field: repeated string topics = 6;
    */
@@ -1957,7 +1956,7 @@ export type GroupLag = Message<"rustmq.client.GroupLag"> & {
 
   /**
    * The number of offsets from committed_offset to high_watermark, including those that were deleted from the start of the
-   * log. Absent if error_code is not OK, or if the coordinator runs release 0.2.0 or earlier.
+   * log. Absent if error_code is not OK.
    *
    * @generated from field: optional uint64 lag = 7;
    */
@@ -2478,8 +2477,7 @@ export type ListOffsetsPartitionResponse = Message<"rustmq.client.ListOffsetsPar
   leaderHint: string;
 
   /**
-   * The size of the partition's log on its leader's disk, after compression and without indexes. Absent if the leader
-   * runs release 0.1.0.
+   * The size of the partition's log on its leader's disk, after compression and without indexes.
    *
    * @generated from field: optional uint64 size_bytes = 8;
    */
@@ -2487,7 +2485,7 @@ export type ListOffsetsPartitionResponse = Message<"rustmq.client.ListOffsetsPar
 
   /**
    * With include_age: the time since the first record at or after offset was appended, by the leader's clock, or 0 if
-   * there is none. Records of aborted transactions do not count. Absent if the leader runs release 0.1.0, or if that
+   * there is none. Records of aborted transactions do not count. Absent if that
    * record is in tiered storage and cannot be read within 500 ms.
    *
    * @generated from field: google.protobuf.Duration age = 9;
@@ -2510,7 +2508,7 @@ export type ListOffsetsPartitionResponse = Message<"rustmq.client.ListOffsetsPar
 
   /**
    * With count_markers: how many of the offsets from this one to the high watermark are erasure markers, and not records.
-   * It may be too low, and is 0 if the leader runs a release before 0.8.0.
+   * It may be too low.
    *
    * @generated from field: uint64 marker_count = 12;
    */
@@ -2935,8 +2933,7 @@ export type EraseRecordsRequest = Message<"rustmq.client.EraseRecordsRequest"> &
     case: "beforeOffset";
   } | {
     /**
-     * Like offset, but another author's record counts as absent, and one that is already removed gets no marker. A broker
-     * before 0.7.0 refuses this with INVALID_REQUEST.
+     * Like offset, but another author's record counts as absent, and one that is already removed gets no marker.
      *
      * @generated from field: rustmq.client.AuthoredOffset authored = 9;
      */

@@ -24,7 +24,6 @@ export const file_client_keys: GenFile = /*@__PURE__*/
 
 /**
  * 1 to 5,000 keys and prefixes of 1 to 1,024 bytes, and of 256 KiB in total. The caller must be allowed to read them.
- * Release 0.5.0 accepts 1,000, and 64 KiB.
  *
  * @generated from message rustmq.client.KeySelection
  */
@@ -222,7 +221,7 @@ export type FindLastRequest = Message<"rustmq.client.FindLastRequest"> & {
 
   /**
    * Makes the call find a time instead, in milliseconds since 1970. end_offsets must then be the results of ListOffsets for it.
-   * Keys that were imported one after another have earlier records after those offsets. Gateways before 0.7.0 ignore this.
+   * Keys that were imported one after another have earlier records after those offsets.
    *
    * @generated from field: optional uint64 time_ms = 8;
    */

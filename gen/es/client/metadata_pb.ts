@@ -523,8 +523,7 @@ export type GetClusterMetadataRequest = Message<"rustmq.client.GetClusterMetadat
   clientId: string;
 
   /**
-   * Makes a gateway check which nodes it can reach, which takes up to 2 s. Brokers ignore it, and so do gateways of
-   * release 0.4.0 and earlier.
+   * Makes a gateway check which nodes it can reach, which takes up to 2 s. Brokers ignore it.
    *
    * @generated from field: bool check_reachability = 3;
    */

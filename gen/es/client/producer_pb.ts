@@ -153,7 +153,7 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
 
   /**
    * A prebuilt batch, as in ProduceBatch, instead of records. The batch then has the producer's fields, and the request
-   * may only repeat producer_id, which tells a gateway that it can retry. Release 0.2.0 refuses it as an empty batch.
+   * may only repeat producer_id, which tells a gateway that it can retry.
    *
    * @generated from field: rustmq.common.RecordBatch batch = 17;
    */
@@ -406,7 +406,7 @@ export type ProduceResponse = Message<"rustmq.client.ProduceResponse"> & {
 
   /**
    * The records were taken for a retry of an earlier attempt, which may have been a gateway's own, and were not stored
-   * again. The offset and times are those of that attempt. Servers before 0.8.0 never set it.
+   * again. The offset and times are those of that attempt.
    *
    * @generated from field: bool duplicate = 13;
    */
@@ -917,7 +917,7 @@ export type ListTransactionsRequest = Message<"rustmq.client.ListTransactionsReq
   openOnly: boolean;
 
   /**
-   * The maximum number of results. Default: 100. Maximum: 10,000, or 1,000 before release 0.4.0. More fails with
+   * The maximum number of results. Default: 100. Maximum: 10,000. More fails with
    * INVALID_REQUEST.
    *
    * @generated from field: uint32 page_size = 5;
@@ -1377,7 +1377,7 @@ export type AppendRequest = Message<"rustmq.client.AppendRequest"> & {
 
   /**
    * The offset of the oldest record that the new ones were derived from. Fails with OFFSET_OUT_OF_RANGE if retention or
-   * DeleteRecords has moved the start of the log past it. Brokers of release 0.3.0 ignore it. Default: no such record.
+   * DeleteRecords has moved the start of the log past it. Default: no such record.
    *
    * @generated from field: optional uint64 retained_offset = 34;
    */

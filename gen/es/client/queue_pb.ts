@@ -377,7 +377,7 @@ export type PollJobsRequest = Message<"rustmq.client.PollJobsRequest"> & {
   /**
    * How long a request with reports waits for a first job, which saves a busy worker every second request. The reports
    * are stored at once, and only their confirmation waits. The request does not wait if one of them is refused or makes
-   * its job dead. Values above 1,000 are reduced to 1,000. Default: 0. Releases before 0.7.0 ignore it.
+   * its job dead. Values above 1,000 are reduced to 1,000. Default: 0.
    *
    * @generated from field: uint32 linger_ms = 11;
    */
@@ -386,7 +386,7 @@ export type PollJobsRequest = Message<"rustmq.client.PollJobsRequest"> & {
   /**
    * Requests ready_jobs, for a worker that serves many queues. A request with this field, without reports and without max_jobs
    * waits until a job could start, and leases nothing. Only as many of those requests as there are jobs respond at once, and the
-   * others follow shortly if the jobs are still there. Releases before 0.8.0 ignore this field, and respond immediately.
+   * others follow shortly if the jobs are still there.
    *
    * @generated from field: bool watch = 12;
    */
@@ -519,7 +519,7 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
 
   /**
    * Numbers this run of each of the jobs. Every later run of a job has a greater number, below 2^53. A retry of this request may
-   * return a greater one for the same leases. 0 without jobs, and before release 0.8.0.
+   * return a greater one for the same leases. 0 without jobs.
    *
    * @generated from field: uint64 run = 15;
    */
@@ -536,7 +536,7 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
   streamTopic: string;
 
   /**
-   * With watch: an estimate of how many more jobs could start now. Another worker may lease them first. Absent before release 0.8.0.
+   * With watch: an estimate of how many more jobs could start now. Another worker may lease them first.
    *
    * @generated from field: optional uint32 ready_jobs = 17;
    */
@@ -1274,8 +1274,7 @@ export type DiscardJobsRequest = Message<"rustmq.client.DiscardJobsRequest"> & {
   allDead: boolean;
 
   /**
-   * Selects 1 to 1,000 jobs instead, and skips those that are running. This is a list and not a flag, so that a server
-   * before release 0.5.0 sees no selection and fails with INVALID_REQUEST, instead of cancelling a running job.
+   * Selects 1 to 1,000 jobs instead, and skips those that are running.
    *
    * @generated from field: repeated rustmq.client.JobPosition jobs_unless_running = 6;
    */
@@ -2687,7 +2686,7 @@ export const QueueService: GenService<{
   },
   /**
    * Lets the waiting PollJobs and AwaitJobs requests of many queues share one call to the broker that coordinates them.
-   * Each needs READ on its queue. Servers before release 0.7.0 lack this call. Do not retry the call: if its response
+   * Each needs READ on its queue. Do not retry the call: if its response
    * is lost, repeat its requests as ordinary calls.
    *
    * @generated from rpc rustmq.client.QueueService.ShareWaits

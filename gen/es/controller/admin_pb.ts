@@ -276,7 +276,7 @@ export type CreateTopicRequest = Message<"rustmq.controller.CreateTopicRequest">
 
   /**
    * Why a gateway has refused to create the topic. The controller remembers this like a refusal of its own, and fails
-   * with INVALID_REQUEST. Set validate_only too, because older controllers ignore this field.
+   * with INVALID_REQUEST.
    *
    * @generated from field: string refusal = 11;
    */
@@ -2222,7 +2222,7 @@ export type Acl = Message<"rustmq.controller.Acl"> & {
 
   /**
    * Limits READ or WRITE on a topic to these 1 to 256 partitions. Requires metadata.version 16. Set resource_type to
-   * "partition", as responses do: an older server refuses that type, but with "topic" it would ignore this field.
+   * "partition", as responses do.
    *
    * @generated from field: repeated uint32 partitions = 8;
    */

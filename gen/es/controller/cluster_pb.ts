@@ -313,7 +313,7 @@ export type BrokerHeartbeatRequest = Message<"rustmq.controller.BrokerHeartbeatR
 
   /**
    * The broker's cluster ID. Fails with WRONG_CLUSTER on a mismatch, and also if metadata_version is newer than the
-   * controllers' own. Release 0.2.0 and earlier leave it empty.
+   * controllers' own.
    *
    * @generated from field: string cluster_id = 10;
    */
@@ -356,15 +356,14 @@ export type BrokerHeartbeatRequest = Message<"rustmq.controller.BrokerHeartbeatR
 
   /**
    * The broker's limits.partitions: the most replicas that it accepts, besides those of internal topics. Requests that
-   * would assign it more fail with LIMIT_EXCEEDED. Release 0.4.0 and earlier send 0, which means unknown.
+   * would assign it more fail with LIMIT_EXCEEDED.
    *
    * @generated from field: uint32 partitions_max = 18;
    */
   partitionsMax: number;
 
   /**
-   * Whether the next heartbeat continues failed_partitions, of which brokers send at most 1,000 at a time. Release 0.4.0
-   * and earlier never set it.
+   * Whether the next heartbeat continues failed_partitions, of which brokers send at most 1,000 at a time.
    *
    * @generated from field: bool more_failed_partitions = 19;
    */

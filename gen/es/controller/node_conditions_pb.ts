@@ -174,7 +174,7 @@ export type ReportConditionsResponse = Message<"rustmq.controller.ReportConditio
   leader: boolean;
 
   /**
-   * This node's clock, in milliseconds since the Unix epoch. 0 from a node of 0.5.0.
+   * This node's clock, in milliseconds since the Unix epoch.
    *
    * @generated from field: int64 time_ms = 2;
    */

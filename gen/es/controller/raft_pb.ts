@@ -1446,14 +1446,14 @@ export type GetConfigurationResponse = Message<"rustmq.controller.GetConfigurati
   features: { [key: string]: number };
 
   /**
-   * The gateways that watch the metadata on this node. Release 0.2.0 and earlier do not report them.
+   * The gateways that watch the metadata on this node.
    *
    * @generated from field: repeated rustmq.controller.WatcherFeatures watchers = 16;
    */
   watchers: WatcherFeatures[];
 
   /**
-   * The result of check_controller_ids. Releases before 0.8.0 never set it.
+   * The result of check_controller_ids.
    *
    * @generated from field: rustmq.controller.PeerCheck peer_check = 17;
    */

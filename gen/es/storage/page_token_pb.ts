@@ -16,9 +16,7 @@ export const file_storage_page_token: GenFile = /*@__PURE__*/
 
 /**
  * A query's page token, which is also the cursor of StreamingService.Subscribe. The cursors in it have the format of
- * packages/metadata/src/cursor.ts. A gateway of release 0.2.0 ignores a cursor that it does not know, and rejects any
- * other field. It can therefore continue a query with a start time, but not one with an end time, for which it would
- * return everything up to the high offsets.
+ * packages/metadata/src/cursor.ts.
  *
  * @generated from message fleetmq.storage.v1.PageToken
  */

@@ -743,8 +743,7 @@ export type UpdateQueryRequest = Message<"rustmq.streaming.UpdateQueryRequest"> 
 
   /**
    * Optional: 1 for the query's first update, and one more for each further one. An update changes nothing if one with the same
-   * or a higher number has been applied, so a retry does not add `more` twice. Release 0.8.0 ignores this in protobuf, and
-   * refuses it in JSON.
+   * or a higher number has been applied, so a retry does not add `more` twice.
    *
    * @generated from field: uint32 sequence = 6;
    */
@@ -922,7 +921,7 @@ export type SubscriptionRequest = Message<"rustmq.streaming.SubscriptionRequest"
   isolationLevel?: IsolationLevel | undefined;
 
   /**
-   * Only these partitions of each topic, so that READ on them is enough. Default: all. Release 0.3.0 ignores it.
+   * Only these partitions of each topic, so that READ on them is enough. Default: all.
    *
    * @generated from field: repeated uint32 partitions = 10;
    */
@@ -1200,7 +1199,7 @@ export type BulkLoadHeader = Message<"rustmq.streaming.BulkLoadHeader"> & {
 
   /**
    * Writes every record to this partition, whatever its key, so that WRITE on that partition is enough. Each partition
-   * has its own load IDs. Requires metadata.version 16. Release 0.3.0 ignores it: see LoadChunkResponse.partition.
+   * has its own load IDs. Requires metadata.version 16.
    *
    * @generated from field: optional uint32 partition = 8;
    */

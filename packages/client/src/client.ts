@@ -6,6 +6,7 @@
 import { AuthService } from '@fleetmq/gen/client/auth';
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
+import { olderReleaseError, previousRelease } from '@fleetmq/shared/internal';
 import { Admin } from './admin/admin.ts';
 import { authentication } from './auth/authentication.ts';
 import type {
@@ -236,9 +237,13 @@ export class Client implements AsyncDisposable {
    * Checks that the cluster responds, and returns its ID and the server's version.
    *
    * @throws NOT_AVAILABLE or TIMEOUT if it does not.
+   * @throws UNSUPPORTED_VERSION if the server is older than the release before this client's.
    */
   async ping(bounds: CallBounds = {}): Promise<{ readonly clusterId: string; readonly serverVersion: string }> {
     const { clusterId, serverVersion } = await this.admin.clusterMetadata(checkBounds('ping()', bounds));
+    const [major = Number.NaN, minor = Number.NaN] = serverVersion.split('.').map(Number);
+    if (major < previousRelease.major || (major === previousRelease.major && minor < previousRelease.minor))
+      throw olderReleaseError(`the server (${serverVersion})`);
     return { clusterId, serverVersion };
   }
 

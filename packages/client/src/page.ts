@@ -6,7 +6,7 @@ import { Page, type PageOptions } from './page/page.ts';
 import { bytesSerde, jsonSerde, stringSerde } from './values/serde.ts';
 
 /**
- * Connects to a gateway of release 0.8.0 or later.
+ * Connects to a gateway.
  *
  * @throws INVALID_CONFIG for an invalid or misspelled option.
  * @throws NOT_AVAILABLE if the gateway does not respond within `timeoutMs`, or CORS blocks the call.

@@ -131,7 +131,6 @@ export const queueDeclarations = {
       flag: '--keep-dead-count',
       help: 'how many of the newest dead jobs are kept, or unlimited',
       field: 'deadMax',
-      release: '0.6.0',
     },
   },
   'queue.priority.levels': {
@@ -176,7 +175,6 @@ export const queueDeclarations = {
       flag: '--order',
       help: 'start due jobs by due time, or as they were added',
       field: 'startsInOrderAdded',
-      release: '0.7.0',
     },
   },
   'queue.stream.topic': {
@@ -193,7 +191,6 @@ export const queueDeclarations = {
       flag: '--stream-topic',
       help: 'the topic to which jobs write their output in chunks, or none',
       field: 'streamTopic',
-      release: '0.8.0',
       note: '`job.write` writes to it. You create the topic yourself, and queues may share one.',
     },
   },

@@ -57,8 +57,6 @@ export interface QueueOption {
    * value also appears in `QueueConfig`. Every new option needs a field; the oldest ones are converted by hand.
    */
   readonly field?: string;
-  /** The release that introduced it, which the client names if the cluster is older. Every new option needs this. */
-  readonly release?: string;
   /** The setting of a rate's window. The option is then `{ max, perMs }`, and stands for both settings. */
   readonly per?: string;
   /** Whether the option takes only numbers, although the setting has `off`. */

@@ -95,7 +95,6 @@ function inflateUnlessUnreadable(
     if (!isDomainError(error)) throw error;
     if (!isFirst) return undefined;
     const { baseOffset, endOffset } = cursor.trailer;
-    // Clients of 0.2.0 parse this text, so it must not change.
     const text = `cannot read offsets ${baseOffset} to ${endOffset - 1}: ${error.message}; to skip them, resume from offset ${endOffset}`;
     throw new UnreadableFrameError(error.code, text, endOffset, error);
   }

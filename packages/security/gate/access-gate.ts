@@ -225,7 +225,7 @@ export class AccessGate implements Disposable {
       const advice =
         source.rpc === 'EraseRecords'
           ? 'let the backend erase records'
-          : 'write with Publish, as a client of release 0.5.0 or later does outside transactions';
+          : 'write with Publish, as @fleetmq/client does outside transactions';
       throw this.#refuse(source, `may not call ${source.rpc} with an end user's token: ${advice}`);
     }
   }

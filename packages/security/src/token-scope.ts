@@ -104,9 +104,7 @@ function checkKeyGrant(input: ScopeGrant): KeyGrant {
   if (key !== undefined && keyPrefix === undefined) return { grant, key: checkText('key', key), isPrefix: false };
   if (key === undefined && keyPrefix !== undefined)
     return { grant, key: checkText('key prefix', keyPrefix), isPrefix: true };
-  throw invalid(
-    'a key grant needs exactly one of a key and a key prefix, which takes a client of release 0.5.0 or later, or keysFrom',
-  );
+  throw invalid('a key grant needs exactly one of a key and a key prefix, or keysFrom');
 }
 
 /** Throws INVALID_REQUEST. */

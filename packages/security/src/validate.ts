@@ -44,7 +44,7 @@ export function checkGrant(grant: GrantInput): Grant {
 function checkPartitions(partitions: readonly number[]): number[] {
   const distinct = [...new Set(partitions)];
   if (distinct.length === 0) {
-    const text = `the resource type "${partitionType}" needs partitions: list them, which takes a client of release 0.4.0 or later`;
+    const text = `the resource type "${partitionType}" needs partitions: list them`;
     throw new DomainError('INVALID_REQUEST', text);
   }
   if (distinct.length > partitionsMax) {

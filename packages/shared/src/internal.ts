@@ -38,6 +38,7 @@ export * from './memory/message-budget.ts';
 export * from './memory/server-buffers.ts';
 export * from './portable.ts';
 export * from './ports/running-time.ts';
+export * from './previous-release.ts';
 export { equalBytes } from './protobuf/equal-bytes.ts';
 export * from './protobuf/error-fields.ts';
 export * from './protobuf/implied-fields.ts';

@@ -48,7 +48,9 @@ import { parsePeers } from './domain/peers.ts';
 import { controllerRoutes } from './rpc/routes.ts';
 import { checkConfig } from './settings-check.ts';
 import { type ControllerNode, createNode } from './shell/node.ts';
+import { createAsk } from './shell/node-members.ts';
 import type { NodeState } from './shell/quorum/member-status.ts';
+import { checkPeerRelease } from './shell/quorum/peer-release.ts';
 import type { Failpoints } from './shell/raft/failpoint.ts';
 import { ballastTaskName, keepBallast } from './shell/storage/ballast.ts';
 
@@ -119,6 +121,7 @@ export async function createController(
   const schemaChecker = opened.use(processChecker({ owner: 'controller', heapBytes, timers: nodeTimers, logger }));
   const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker, dataLoss, onFatal: files.onFatal };
   const node = opened.use(await createNode(config, folder, peers, allPorts));
+  await checkPeerRelease(node, createAsk(transportAt, config.raft['election-timeout-ms']));
 
   const metrics = openMonitoring(config, { ...ports, ...files }, node, security, opened);
   const readiness = new Readiness([joined, serving]);

@@ -8,6 +8,7 @@ import { ControllerBrokerService, type ReassignPartitionsProgress } from '@fleet
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, type TopicId } from '@fleetmq/shared';
+import { previousRelease } from '@fleetmq/shared/internal';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, type TestBroker, TestCluster } from './testing/cluster.ts';
 
@@ -371,14 +372,16 @@ describe('feature levels', () => {
     await waitFor('the cluster to have its name', async () => (await admin.describeCluster({})).clusterId !== '', {
       retryErrors: true,
     });
+    const features = { 'metadata.version': previousRelease.level };
     const old = {
+      features,
       brokerId: 9,
       incarnationId: 'i',
       diskId: 'd',
       endpoints: [{ listener: 'client', host: 'h', port: 1 }],
     };
-    await rejectsWith(brokers.registerBroker(old), 'UNSUPPORTED_VERSION', /broker 9/);
-    const watch = brokers.watchMetadata({ watcher: 'old' })[Symbol.asyncIterator]();
+    await rejectsWith(brokers.registerBroker(old), 'UNSUPPORTED_VERSION', /broker 9 is too old for this cluster/);
+    const watch = brokers.watchMetadata({ watcher: 'old', features })[Symbol.asyncIterator]();
     await rejectsWith(watch.next(), 'UNSUPPORTED_VERSION', /watcher is too old/);
   });
 });

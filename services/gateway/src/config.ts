@@ -331,8 +331,7 @@ export const gatewaySchema = z.strictObject({
           'another quarter of this size.',
       ),
       'search-records': count({ default: 2_000_000, shrinksTo: 60_000, min: 1, max: 1_000_000_000 }).describe(
-        "How many of a topic's newest records `from: { last }` searches if the brokers have " +
-          '[no key index](docs/operating/upgrades.md#older-nodes-and-their-data).',
+        "How many of a topic's newest records `from: { last }` searches if there is no `onlyKeys`.",
       ),
     })
     .prefault({}),

@@ -4,8 +4,7 @@ import { DescribeClusterResponseSchema } from '@fleetmq/gen/controller/admin';
 import { plainOf, printOne, table } from '../output/print.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { failedReplicaFinding } from './health-fallback.ts';
-import { brokerColumns, controllerColumns } from './node-tables.ts';
+import { brokerColumns, controllerColumns, describeFailedReplica } from './node-tables.ts';
 import { confirmRemoteLoss, inheritedChanges } from './remote-loss.ts';
 import { type AlterOptions, changesIn, printConfig } from './settings.ts';
 
@@ -26,7 +25,7 @@ export async function describeCluster(terminal: Terminal, options: CommonOptions
     table(cluster.brokers, brokerColumns),
     '',
     table(cluster.controllers, controllerColumns),
-    ...(failedReplicas.length > 0 ? ['', ...failedReplicas.map((each) => failedReplicaFinding(each).message)] : []),
+    ...(failedReplicas.length > 0 ? ['', ...failedReplicas.map(describeFailedReplica)] : []),
   ]);
 }
 

@@ -21,7 +21,7 @@ export interface HealthReport {
   readonly offlinePartitions: number;
   readonly underReplicatedPartitions: number;
   readonly failedReplicas: number;
-  /** Absent if the gateway does not report it, for example because it is older or the caller lacks the permission. */
+  /** Absent if the gateway does not report it, for example because the caller lacks the permission. */
   readonly backup?: BackupReport;
   /** Present once the cluster has invited a server. */
   readonly servers?: ServerListing;

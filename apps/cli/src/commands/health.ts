@@ -1,5 +1,5 @@
 /** `fleetmq cluster health`: shows the cluster's conditions, and fails if the cluster marks one of them as unhealthy. */
-import type { CallBounds, Client, ClusterDescription, Condition, TopicUsage } from '@fleetmq/client';
+import type { Client, ClusterDescription } from '@fleetmq/client';
 import { backupHealthOf } from '@fleetmq/client/formats';
 import type { TlsOptions } from '@fleetmq/client/node';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -11,7 +11,6 @@ import { printOne } from '../output/print.ts';
 import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { limitTotalWait, type MaxWaitOption } from '../wait-limit.ts';
-import { derivedConditions, omittedCorruption } from './health-fallback.ts';
 import {
   type BackupReport,
   formatRemedies,
@@ -113,34 +112,21 @@ async function check(
   const signal = terminal.interrupted;
   const bounds = { signal, timeoutMs: options.timeout };
   const [reported, backup] = await Promise.all([
-    admin.conditions(bounds).catch((error: unknown) => {
-      if (!isDomainError(error) || error.code !== 'UNIMPLEMENTED') throw error;
-      return undefined;
-    }),
+    admin.conditions(bounds),
     ifAvailable(options, async (bounds): Promise<BackupReport> => {
       const status = await admin.backup.status({ ...bounds, signal });
       const lagMs = isWatching ? undefined : status?.lagMs;
       return { ...backupHealthOf(status), lagMs, unfinishedRestores: status?.restoreIds.length ?? 0 };
     }),
   ]);
-  const has = (code: string): boolean => reported?.some((each) => each.code === code) ?? false;
+  const has = (code: string): boolean => reported.some((each) => each.code === code);
   const describe = (within: { readonly timeoutMs: number }) => admin.describeCluster({ ...within, signal });
   let cluster: ClusterDescription | undefined;
   if (has('NO_CONTROLLER_LEADER')) cluster = await ifAvailable({ ...options, timeout: leaderlessMs }, describe);
   else cluster = await (has('GATEWAY_CUT_OFF') ? ifAvailable(options, describe) : describe(bounds));
-  const isComplete = reported !== undefined && !has('CONDITIONS_UNKNOWN');
-  const usage =
-    isComplete || cluster === undefined
-      ? undefined
-      : await ifAvailable(options, (bounds) => admin.metrics.topics({ ...bounds, signal }));
   // An interrupted lookup must not make a failing backup look healthy.
   if (signal.aborted) throw new DomainError('CANCELLED', 'the check was interrupted');
-  if (cluster === undefined) return reportWith(reported ?? [], cluster, backup);
-  if (!isComplete) return reportOf(cluster, backup, usage?.topics, reported);
-  const omitted = omittedCorruption(cluster, reported);
-  // The controllers list a repaired replica until its broker's next heartbeat, so the conditions outrank them if none is hidden.
-  const isHidden = omitted.length > 0 && !(await mayDescribeAll(client, bounds));
-  return reportWith(isHidden ? [...omitted, ...reported] : reported, cluster, backup);
+  return reportWith(reported, cluster, backup);
 }
 
 async function withServers(report: HealthReport, options: HealthOptions, { admin }: Client): Promise<HealthReport> {
@@ -151,24 +137,6 @@ async function withServers(report: HealthReport, options: HealthOptions, { admin
   const isMeantToSurvive = report.brokers >= 3 && report.controllers.filter(({ voter }) => voter).length >= 3;
   const isShown = servers.servers.length > 0 || (isMeantToSurvive && servers.summary !== '' && !servers.canLoseServer);
   return isShown ? { ...report, servers } : report;
-}
-
-async function mayDescribeAll(client: Client, bounds: CallBounds): Promise<boolean> {
-  const everyTopic = { operation: 'DESCRIBE', resourceType: 'topic', resourceName: '*' } as const;
-  const [isAllowed = false] = await client.checkPermissions([everyTopic], bounds);
-  return isAllowed;
-}
-
-/** For a cluster in which some nodes report no conditions. */
-export function reportOf(
-  cluster: ClusterDescription,
-  backup?: BackupReport,
-  topics: readonly TopicUsage[] = [],
-  reported: readonly Condition[] = [],
-): HealthReport {
-  const isNew = ({ code, subject }: Condition): boolean =>
-    !reported.some((each) => each.code === code && each.subject === subject);
-  return reportWith([...reported, ...derivedConditions(cluster, backup, topics).filter(isNew)], cluster, backup);
 }
 
 /** A watch reports an unreachable cluster as a problem and continues. It fails only on its first check or on a permanent error. */

@@ -1,6 +1,7 @@
 /** The table columns for brokers and controllers. */
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
-import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
+import type { ControllerStatus, FailedReplica } from '@fleetmq/gen/controller/admin';
+import { logFailed } from '@fleetmq/shared/runtime/internal';
 import type { Column } from '../output/print.ts';
 
 /** Indexed by `BrokerState`. */
@@ -52,4 +53,8 @@ export function lagOf(controller: ControllerStatus, all: readonly ControllerStat
 
 function toMs({ seconds, nanos }: { readonly seconds: bigint; readonly nanos: number }): number {
   return Number(seconds) * 1_000 + Math.round(nanos / 1_000_000);
+}
+
+export function describeFailedReplica({ topicPartition, brokerId, reason }: FailedReplica): string {
+  return logFailed(brokerId, `${topicPartition?.topic}-${topicPartition?.partition}`, reason).message;
 }

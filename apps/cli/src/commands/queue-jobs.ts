@@ -106,13 +106,7 @@ export async function listJobs(terminal: Terminal, name: string, options: ListOp
     await printRows(terminal, options.output, shown, columns, plainContents);
     const next = jobs[limit];
     if (next !== undefined)
-      return say(terminal, options, `there are more jobs: continue with --from ${formatJob(next)}`);
-    if (last.unlisted > 0)
-      await say(
-        terminal,
-        options,
-        `not listed: ${countOf(last.unlisted, 'record')} that the coordinator has not read yet`,
-      );
+      await say(terminal, options, `there are more jobs: continue with --from ${formatJob(next)}`);
   });
 }
 

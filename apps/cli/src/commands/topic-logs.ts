@@ -14,7 +14,7 @@ export interface LogExtent extends Pick<PartitionListing, 'remoteBytes' | 'tieri
   readonly endOffset: number;
   /** The number of offsets without erasure markers. It includes transaction markers, and compacted and erased records. */
   readonly records: number;
-  /** The size of the leader's copy. Undefined if the leader is too old to report it. */
+  /** The size of the leader's copy. */
   readonly sizeBytes: number | undefined;
 }
 

@@ -16,7 +16,7 @@ import { type Column, plainOf, printOne, table } from '../output/print.ts';
 import { countOf, formatBytes } from '../output/words.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { failedReplicaFinding } from './health-fallback.ts';
+import { describeFailedReplica } from './node-tables.ts';
 import { confirmRemoteLoss } from './remote-loss.ts';
 import { type AlterOptions, changesIn, configColumns, printConfig } from './settings.ts';
 import { describeTotal, isTiered, type LogExtent, measureLogs } from './topic-logs.ts';
@@ -90,7 +90,7 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
           ]
         : []),
       ...describeTieringProblems(logs).map((line) => `tiered storage ${line}`),
-      ...failedReplicas.map((each) => failedReplicaFinding(each).message),
+      ...failedReplicas.map(describeFailedReplica),
       ...topic.partitions.flatMap(describeUnclean),
       '',
       table(config, configColumns),

@@ -21,7 +21,6 @@ export interface JobSearch {
   /** Where the search continues or, once it is complete, where the next screen starts. */
   readonly next: JobCursor | undefined;
   readonly isComplete: boolean;
-  readonly unlisted: number;
 }
 
 /** A screen is polled, so it ends early if its values are large. */
@@ -42,7 +41,7 @@ async function searchFurther(
   const bytes = jobs.reduce((sum, job) => sum + (contentOf(job)?.length ?? 0), 0);
   const isFull = jobs.length >= jobsMax || bytes >= bytesMax;
   const next = jobs.length === count || (jobs.length > count && !isFull) ? undefined : page.next;
-  return { jobs, next, isComplete: isFull || next === undefined, unlisted: page.unlisted };
+  return { jobs, next, isComplete: isFull || next === undefined };
 }
 
 /** A completed job's result, or another job's value. */

@@ -10,7 +10,7 @@ import { route, setParams, useParam } from '../state/route.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { Button } from '../ui/form.tsx';
 import { Card } from '../ui/layout.tsx';
-import { Empty, Loaded, Notice } from '../ui/states.tsx';
+import { Empty, Loaded } from '../ui/states.tsx';
 import { FindJobDialog, positionIn } from './job-dialogs.tsx';
 import { JobDrawer } from './job-drawer.tsx';
 import { type JobQuery, useJobSearch } from './job-search.ts';
@@ -112,14 +112,11 @@ function countOf({ queue, state }: JobsProps): number | undefined {
 function JobList({ queue, state, select }: JobsProps & { readonly select: (job: AnyJob) => void }) {
   const from = useStart();
   const search = useJobSearch({ name: queue.name, state, from, count: from ? undefined : countOf({ queue, state }) });
-  const { jobs, next, isComplete, unlisted = 0 } = search.value ?? {};
+  const { jobs, next, isComplete } = search.value ?? {};
   const kind = `${state ?? 'unfinished'} jobs`;
   const empty = isComplete && <Empty title={`No ${from ? 'further ' : ''}${kind}`} />;
   return (
     <>
-      {unlisted > 0 && (
-        <Notice>The list leaves out {plural(unlisted, 'record')} that the coordinator has not read yet.</Notice>
-      )}
       <Loaded resource={search}>
         {(found) => <JobTable jobs={found.jobs} state={state} select={select} empty={empty} />}
       </Loaded>

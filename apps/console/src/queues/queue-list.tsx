@@ -54,7 +54,7 @@ export function QueueList() {
   const [dialog, open] = useDialog();
   const seesAll = useIsAllowed(['DESCRIBE', 'topic', '*']);
   const matches = useSearch();
-  if (hasCode(queues.error, 'UNSUPPORTED_VERSION', 'UNIMPLEMENTED')) {
+  if (hasCode(queues.error, 'UNSUPPORTED_VERSION')) {
     return (
       <Page title="Queues">
         <Card>

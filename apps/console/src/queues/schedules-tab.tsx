@@ -36,7 +36,7 @@ export function SchedulesTab({ name }: { name: string }) {
   const schedules = useResource(name, (client, signal) => client.queue(name, undecoded).schedules({ signal }));
   const [selectedId, select] = useState<string | undefined>(undefined);
   const [dialog, open] = useDialog();
-  if (hasCode(schedules.error, 'UNSUPPORTED_VERSION', 'UNIMPLEMENTED')) {
+  if (hasCode(schedules.error, 'UNSUPPORTED_VERSION')) {
     return (
       <Card>
         <Empty title="This cluster does not support schedules yet">

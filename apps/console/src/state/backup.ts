@@ -16,9 +16,9 @@ export function useBackup(): Backup {
   return useResource('backup', load, 5_000);
 }
 
-/** Returns undefined while there is nothing to say: the status is loading, forbidden, or unknown to an older gateway. */
+/** Returns undefined while there is nothing to say: the status is loading or forbidden. */
 export function describeBackup({ value, error }: Backup): { readonly tone: Tone; readonly text: string } | undefined {
-  if (hasCode(error, 'UNIMPLEMENTED', 'UNAUTHORIZED')) return undefined;
+  if (hasCode(error, 'UNAUTHORIZED')) return undefined;
   if (error !== undefined) return { tone: 'warning', text: `The backup's state is unknown: ${messageOf(error)}` };
   if (value === undefined) return undefined;
   const { status } = value;

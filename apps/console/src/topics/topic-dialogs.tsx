@@ -92,7 +92,7 @@ export function DeleteTopicDialog({ kind, name, contents, onClose }: DeleteProps
   const { admin } = useClient();
   const { value, error } = useBackup();
   const backup = value?.status;
-  const isBackupUnknown = error !== undefined && !hasCode(error, 'UNIMPLEMENTED');
+  const isBackupUnknown = error !== undefined;
   const remove = async () => {
     // A failure does not stop the deletion, which may be the way to free a disk while the store is down.
     const hasFailed =

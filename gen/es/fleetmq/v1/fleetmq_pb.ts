@@ -348,7 +348,7 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
    * In a group, without a cursor: a random ID for the new member, such as a UUID, which no other loop has used. A retry with
    * the same ID adds no second member. If neither this nor processing_timeout is set, the first response counts as lost
    * when the member does not call again within 10 s while other members are active. They then get its partitions, and
-   * the messages of that response. Release 0.8.0 ignores this in protobuf, and refuses it in JSON.
+   * the messages of that response.
    *
    * @generated from field: string member_id = 13;
    */
@@ -1386,9 +1386,7 @@ export type JobFeed = Message$1<"fleetmq.v1.JobFeed"> & {
 
   /**
    * With chunks: sends only their values, in an update's chunks instead of its messages. The JSON of such an update
-   * omits the fields that have their default. Release 0.8.0 ignores this in protobuf, and refuses it in JSON. It also
-   * refuses the field in a URL. After a refusal, the whole call fails with INVALID_ARGUMENT, so call again without the
-   * field. FleetMQ's clients handle both cases.
+   * omits the fields that have their default.
    *
    * @generated from field: bool compact = 4;
    */

@@ -194,7 +194,6 @@ export class Admin {
    * not respond is itself a condition, so this works without a controller quorum.
    *
    * @see docs/operating/monitoring.md#conditions
-   * @throws UNIMPLEMENTED if the gateway is older than 0.5.0.
    * @example
    * for (const { severity, message, remedy } of await client.admin.conditions()) console.log(severity, message, remedy);
    */

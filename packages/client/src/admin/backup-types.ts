@@ -140,7 +140,7 @@ export interface RestorePlan {
   readonly restoreId: string;
   /** The cluster whose backup is restored. */
   readonly clusterId: string;
-  /** That backup, without its topics. Servers before 0.4.0 do not report it. */
+  /** That backup, without its topics. */
   readonly source?: ClusterBackup | undefined;
   /** Everything that was committed before this time is restored, apart from the problems. */
   readonly timeMs: number;

@@ -1,10 +1,8 @@
 /** Erases a user's jobs in one queue, by continuing EraseJobs until the coordinator is done. */
-import { isDomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { AdminCalls } from './calls.ts';
 import { queueCalls } from './queue-calls.ts';
-import { needsRelease } from './queue-wire.ts';
 
 interface JobErasure {
   readonly selector: { readonly subjects: string[]; readonly keys: Uint8Array[]; readonly keyPrefixes: Uint8Array[] };
@@ -36,11 +34,7 @@ export async function* eraseJobs(
   let chunkCount = 0;
   let fraction = 0;
   do {
-    const step = await call('eraseJobs', { ...request, cursor }, calls.bounds(options)).catch((error: unknown) => {
-      throw isDomainError(error) && error.code === 'UNIMPLEMENTED'
-        ? needsRelease('erasing jobs', error, '0.7.0')
-        : error;
-    });
+    const step = await call('eraseJobs', { ...request, cursor }, calls.bounds(options));
     cursor = step.cursor;
     count += step.count;
     chunkCount += step.chunkCount;

@@ -27,8 +27,8 @@ export interface ListGroupsOptions extends CallBounds {
   /** Lists only groups whose ID starts with this. Default: all groups. */
   readonly prefix?: string;
   /**
-   * Lists only groups that subscribe to this topic or have committed offsets in it, and limits `lag` to it. Brokers of
-   * release 0.2.0 ignore it. Default: all topics.
+   * Lists only groups that subscribe to this topic or have committed offsets in it, and limits `lag` to it.
+   * Default: all topics.
    */
   readonly topic?: string;
   /**
@@ -101,7 +101,7 @@ export class Groups {
     const answer = await this.#coordinator.call(this.#calls.bounds(options), async (channel, call) =>
       checkBody(await channel.unary(ConsumerService.method.describeGroup, request, call), `group ${groupId}`),
     );
-    return withLag({ group: answer.group as GroupSummary, members: answer.members, lags: answer.lags });
+    return { group: answer.group as GroupSummary, members: answer.members, lags: answer.lags };
   }
 
   /**
@@ -186,22 +186,6 @@ export class Groups {
   get #coordinator(): CoordinatorCalls {
     return new CoordinatorCalls(this.#metadata);
   }
-}
-
-/**
- * A coordinator of release 0.2.0 or earlier reports only offsets. Its lag is their difference, which includes deleted
- * records.
- */
-function withLag(description: GroupDescription): GroupDescription {
-  const isOmitted = ({ lag, errorCode }: GroupLag): boolean => lag === undefined && errorCode === 0;
-  if (!description.lags.some(isOmitted)) return description;
-  const lags = description.lags.map((each) => {
-    const difference = each.highWatermark - each.committedOffset;
-    return isOmitted(each) ? { ...each, lag: difference > 0n ? difference : 0n } : each;
-  });
-  if (lags.some(({ lag }) => lag === undefined)) return { ...description, lags };
-  const lag = lags.reduce((sum, each) => sum + (each.lag ?? 0n), 0n);
-  return { ...description, group: { ...description.group, lag }, lags };
 }
 
 function warnOfMissing({ partition, reason }: { readonly partition: number; readonly reason: string }): void {

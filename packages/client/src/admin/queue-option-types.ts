@@ -19,8 +19,6 @@ export interface QueueOption<Name extends string = string> {
   readonly per?: string;
   /** Whether `false` stands for the default. */
   readonly takesFalse?: boolean;
-  /** The release that introduced it, if an older cluster may not know the setting. */
-  readonly release?: string;
   /** The field that reports a value other than the default. */
   readonly field?: Exclude<keyof DescribeQueueResponse, `$${string}`>;
   /** Whether 0 in that field is a value, instead of standing for the default. */

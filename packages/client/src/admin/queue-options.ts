@@ -149,7 +149,6 @@ export const queueOptions: readonly QueueOption<QueueOptionName>[] = [
     type: 'number',
     defaultValue: '-1',
     takesFalse: true,
-    release: '0.6.0',
     field: 'deadMax',
     reportsZero: true,
   },
@@ -174,7 +173,6 @@ export const queueOptions: readonly QueueOption<QueueOptionName>[] = [
     type: 'choice',
     defaultValue: 'due',
     choices: ['due', 'added'],
-    release: '0.7.0',
     field: 'startsInOrderAdded',
   },
   {
@@ -183,7 +181,6 @@ export const queueOptions: readonly QueueOption<QueueOptionName>[] = [
     type: 'topic',
     defaultValue: '',
     takesFalse: true,
-    release: '0.8.0',
     field: 'streamTopic',
   },
 ];

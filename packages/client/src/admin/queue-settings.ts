@@ -31,9 +31,6 @@ export const settingRules = {
   config: objectRule,
 };
 
-/** The options whose settings an older cluster may not know. */
-export const newerOptions: readonly QueueOption[] = queueOptions.filter(({ release }) => release !== undefined);
-
 /** The topic settings that the options stand for. */
 export function configOf(options: ConfigureQueueOptions): Record<string, string> {
   checkOptions('rateLimit', options.rateLimit || {}, { max: is.anything, perMs: is.anything }, invalid);

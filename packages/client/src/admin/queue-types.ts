@@ -137,8 +137,6 @@ export interface JobPage<Job = JobDescription> {
   readonly jobs: readonly Job[];
   /** The `from` of the next page. Undefined on the last one. */
   readonly next: JobCursor | undefined;
-  /** On the last page: the number of unread jobs that a server before release 0.6.0 has left out. Otherwise 0. */
-  readonly unlisted: number;
 }
 
 /** `timeoutMs` applies to each page. */

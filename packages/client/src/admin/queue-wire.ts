@@ -1,6 +1,6 @@
 /** Converts between the messages of QueueService and the types of `queue-types.ts`. */
 import { type DescribeQueueResponse, type Job, JobState as WireState } from '@fleetmq/gen/client/queue';
-import { DomainError, toOffset } from '@fleetmq/shared';
+import { toOffset } from '@fleetmq/shared';
 import { is, type Rule } from '../options/check-options.ts';
 import { durationMs } from '../rpc/errors.ts';
 import { idRule } from './arguments.ts';
@@ -117,12 +117,6 @@ export function jobOf(job: Job): JobDescription {
 
 export function completedJobOf(job: Job): CompletedJob {
   return { ...jobOf(job), state: 'completed', finishedAtMs: wholeMs(job.dueTime) ?? 0, result: job.result };
-}
-
-export function needsRelease(what: string, cause?: unknown, release = '0.6.0'): DomainError {
-  return new DomainError('UNSUPPORTED_VERSION', `${what} needs release ${release} or later: upgrade the cluster`, {
-    cause,
-  });
 }
 
 /** A worker with generated stubs may report plain text. */

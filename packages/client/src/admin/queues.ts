@@ -5,7 +5,7 @@
  */
 import { type DrainQueueResponse, QueueService } from '@fleetmq/gen/client/queue';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { DomainError, type ErrorName, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
@@ -16,7 +16,7 @@ import { createTopicRules } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 import { readJobPage } from './job-pages.ts';
 import { type QueueCall, queueCalls } from './queue-calls.ts';
-import { configOf, newerOptions, settingRules } from './queue-settings.ts';
+import { configOf, settingRules } from './queue-settings.ts';
 import type {
   ChangedJobs,
   CompletedJob,
@@ -35,7 +35,6 @@ import type {
 import {
   finishedStates,
   jobOf,
-  needsRelease,
   positionOf,
   positionRule,
   queueOf,
@@ -85,7 +84,6 @@ export class Queues {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;
   readonly #topics: TopicCalls;
-  #hasWarnedOfUnlisted = false;
 
   constructor(calls: AdminCalls, metadata: Metadata, topics: TopicCalls) {
     this.#calls = calls;
@@ -104,7 +102,7 @@ export class Queues {
    */
   async create(name: string, given: CreateQueueOptions = {}): Promise<TopicMetadata> {
     const options = checkCall('queues.create()', given, { ...createTopicRules, ...settingRules }, { hints });
-    // A new queue has no limit to remove, and an older cluster would refuse the setting.
+    // A new queue has no limit to remove.
     const settings = configOf(pick(options, (value) => value !== false));
     const config = { 'cleanup.policy': 'queue', 'segment.bytes': String(segmentBytes), ...settings };
     checkArgument('cleanup.policy', config['cleanup.policy'], is.oneOf('queue'));
@@ -114,7 +112,6 @@ export class Queues {
     try {
       topic = await this.#topics.createTopic(name, { ...topicOptions, config, ifNotExists: false });
     } catch (error) {
-      if (hasCode(error, 'INVALID_CONFIG')) await this.#checkNewerSettings(name, config, bounds);
       if (!hasCode(error, 'TOPIC_ALREADY_EXISTS') || options.ifNotExists !== true) throw error;
       ({ topic } = await this.#topicOf(name, bounds, 'TOPIC_ALREADY_EXISTS'));
     }
@@ -136,11 +133,7 @@ export class Queues {
       throw new DomainError('INVALID_REQUEST', `queues.configure() was given no setting, expected one of ${expected}`);
     }
     const bounds = this.#calls.bounds(options);
-    const { config } = await this.#topicOf(name, bounds);
-    const unknown = newerOptions.find(
-      ({ setting }) => setting in set && !config.some((entry) => entry.name === setting),
-    );
-    if (unknown !== undefined) throw needsRelease(unknown.name, undefined, unknown.release);
+    await this.#topicOf(name, bounds);
     await this.#topics.alterTopicConfig(name, { set }, bounds);
   }
 
@@ -190,14 +183,9 @@ export class Queues {
     try {
       await this.#callsTo(name)('forgetJobIds', { ends: offsets }, this.#calls.bounds(bounds));
     } catch (thrown) {
-      const { code, message } = toClientError(thrown);
-      if (code !== 'UNIMPLEMENTED') {
-        const advice = 'the IDs of completed jobs may still be taken, so purge it again';
-        console.warn(`fleetmq: the jobs of queue ${name} were removed, but ${advice}: ${message}`);
-        return;
-      }
-      // An older coordinator would notice only within seconds, and lease cached jobs meanwhile. One that is down has none.
-      await this.describe(name, { ...bounds, timeoutMs: listedTimeoutMs }).catch(() => undefined);
+      const { message } = toClientError(thrown);
+      const advice = 'the IDs of completed jobs may still be taken, so purge it again';
+      console.warn(`fleetmq: the jobs of queue ${name} were removed, but ${advice}: ${message}`);
     }
   }
 
@@ -206,7 +194,6 @@ export class Queues {
    * that are added meanwhile. `count` omits the jobs that were removed by an attempt whose response was lost. No
    * results are stored for the removed jobs.
    *
-   * @throws UNSUPPORTED_VERSION if a server is older than release 0.6.0.
    * @example
    * const { count } = await client.admin.queues.drain('emails', { delayed: true });
    */
@@ -218,9 +205,7 @@ export class Queues {
     let last: DrainQueueResponse | undefined;
     while (last?.done !== true) {
       const request = { delayed: options.delayed ?? false, ends: last?.ends ?? [] };
-      last = await call('drainQueue', request, this.#calls.bounds(options)).catch((error: unknown) => {
-        throw hasCode(error, 'UNIMPLEMENTED') ? needsRelease('draining a queue', error) : error;
-      });
+      last = await call('drainQueue', request, this.#calls.bounds(options));
       count += last.count;
     }
     return { count };
@@ -290,15 +275,9 @@ export class Queues {
     const call = this.#callsTo(name);
     let { from, limit = Number.POSITIVE_INFINITY } = options;
     while (limit > 0) {
-      const { jobs, next, unlisted } = await readJobPage(
-        call,
-        { ...options, from, limit },
-        this.#calls.bounds(options),
-      );
+      const { jobs, next } = await readJobPage(call, { ...options, from, limit }, this.#calls.bounds(options));
       yield* jobs;
       limit -= jobs.length;
-      // An error would break the programs that were written for such a server.
-      if (unlisted > 0 && limit > 0) this.#warnOfUnlisted(name, unlisted);
       if (next === undefined) return;
       from = next;
     }
@@ -329,8 +308,8 @@ export class Queues {
       const isOwn = job?.partition === position.partition && Number(job.offset) === position.offset;
       return isOwn && !(job.state in finishedStates) ? jobOf(job) : undefined;
     } catch (error) {
-      // An older cluster cannot look into its backlog.
-      if (isDomainError(error) && ['UNIMPLEMENTED', 'UNSUPPORTED_VERSION'].includes(error.code)) return undefined;
+      // Below metadata.version 17, a queue cannot look into its backlog.
+      if (hasCode(error, 'UNSUPPORTED_VERSION')) return undefined;
       throw error;
     }
   }
@@ -350,8 +329,6 @@ export class Queues {
   /**
    * Permanently removes jobs, and aborts the signals of running ones. Finished jobs are skipped, and with `skipRunning`
    * so are running ones.
-   *
-   * @throws UNSUPPORTED_VERSION if a server is too old for `skipRunning`. No running job is cancelled then.
    */
   async discard(
     name: string,
@@ -380,32 +357,11 @@ export class Queues {
     const call = this.#callsTo(name);
     const changed = { count: 0, skipped: [] as JobPosition[] };
     for (const selection of selections) {
-      const response = await call(method, selection, this.#calls.bounds(options)).catch((error) => {
-        throw 'jobsUnlessRunning' in selection && isTopicName(name) ? explainOlderServer(error) : error;
-      });
+      const response = await call(method, selection, this.#calls.bounds(options));
       changed.count += response.count;
       changed.skipped.push(...response.skipped.map(positionOf));
     }
     return changed;
-  }
-
-  /** An older cluster refuses a setting that it does not know in the same way as an invalid value. */
-  async #checkNewerSettings(name: string, given: object, bounds: CallBounds): Promise<void> {
-    for (const { name: option, setting, defaultValue, release } of newerOptions.filter(
-      (each) => each.setting in given,
-    )) {
-      const config = { 'cleanup.policy': 'queue', [setting]: defaultValue };
-      await this.#topics.createTopic(name, { ...bounds, config, validateOnly: true }).catch((error: unknown) => {
-        if (hasCode(error, 'INVALID_CONFIG')) throw needsRelease(option, undefined, release);
-      });
-    }
-  }
-
-  #warnOfUnlisted(name: string, count: number): void {
-    if (this.#hasWarnedOfUnlisted) return;
-    this.#hasWarnedOfUnlisted = true;
-    const advice = needsRelease('listing unread jobs').message;
-    console.warn(`fleetmq: queues.jobs() has left out up to ${count} jobs of queue ${name}, because ${advice}`);
   }
 
   /** The first call about a queue starts its coordinator. */
@@ -436,13 +392,6 @@ export class Queues {
 
 function hasCode(error: unknown, code: ErrorName): boolean {
   return isDomainError(error) && error.code === code;
-}
-
-/** A server that does not know `jobsUnlessRunning` refuses an otherwise valid request, because it sees no jobs in it. */
-function explainOlderServer(error: unknown): unknown {
-  if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') return error;
-  const text = 'skipping running jobs needs release 0.5.0 or later: upgrade the brokers and gateways';
-  return new DomainError('UNSUPPORTED_VERSION', text, { cause: error });
 }
 
 function pick<Options extends object>(

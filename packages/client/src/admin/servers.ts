@@ -66,7 +66,7 @@ export interface ServerListing {
   readonly totalBytes: number;
   /** The first 1,000 topics that are not being raised to three replicas. */
   readonly leftAlone: readonly { readonly topic: string; readonly reason: string }[];
-  /** Oldest first. Servers before 0.8.0 list none. */
+  /** Oldest first. */
   readonly invitations: readonly InvitationStatus[];
 }
 

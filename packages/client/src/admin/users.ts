@@ -83,7 +83,6 @@ export class Users {
     const request = { clientId: this.#calls.clientId, name, ...credential, sha512 };
     const { rotatePassword, upsertScramUser } = AdminService.method;
     const stored = await this.#calls.idempotent(bounds, async (channel, call) => {
-      // An older cluster refuses this method, whereas it would ignore a new field and end the previous password.
       const response = isRotation
         ? await channel.unary(rotatePassword, { ...request, keepPrevious: durationFromMs(keepPreviousMs) }, call)
         : await channel.unary(upsertScramUser, { ...request, mechanism: scramMechanism }, call);

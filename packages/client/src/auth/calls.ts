@@ -149,8 +149,6 @@ export class AuthCalls {
     return await this.#metadata.call(bounds, async (channel, call) => {
       const sentAtMs = this.#metadata.ports.clock.wallMs();
       const response = checkBody(await channel.unary(AuthService.method.createToken, request, call), 'create token');
-      if (response.subject !== (subject ?? ''))
-        throw new DomainError('UNSUPPORTED_VERSION', 'this server ignores the subject of a token: upgrade it to 0.5.0');
       const expiresInMs = response.expiresIn === undefined ? 0 : durationMs(response.expiresIn);
       return { token: response.token, expiresAt: new Date(sentAtMs + expiresInMs) };
     });

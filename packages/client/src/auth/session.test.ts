@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create } from '@bufbuild/protobuf';
-import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { durationFromMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { DomainError } from '@fleetmq/shared';
 import { Client } from '../client.ts';
 import { createChannelPool } from '../rpc/channel.ts';
 import { TestTime } from '../testing/test-time.ts';
 
 /** Tokens are `t1`, `t2` and so on, and last 10 s. `used` lists the token of every call except WhoAmI. */
-function setUp({ provide = undefined, auth = undefined, skewMs = 0, expiresIn = undefined } = {}) {
+function setUp({ provide = undefined, auth = undefined, skewMs = 0 } = {}) {
   const time = new TestTime();
   const server = { expiries: new Map(), used: [], provided: 0, refusesCalls: false };
   const issue = () => {
@@ -25,7 +25,9 @@ function setUp({ provide = undefined, auth = undefined, skewMs = 0, expiresIn = 
       throw new DomainError('UNAUTHENTICATED', 'invalid credentials');
     }
     if (server.denies?.(token) && !isWhoAmI) throw new DomainError('UNAUTHORIZED', 'denied');
-    return create(method.output, isWhoAmI ? { expiresAt: timestampFromMs(expiresAtMs + skewMs), expiresIn } : {});
+    const expiresAt = timestampFromMs(expiresAtMs + skewMs);
+    const expiresIn = durationFromMs(expiresAtMs - time.clock.wallMs());
+    return create(method.output, isWhoAmI ? { expiresAt, expiresIn } : {});
   };
   const token = (context) => (provide ?? issue)(++server.provided, issue, context);
   const pool = createChannelPool((address) => ({ address, unary }));
@@ -88,14 +90,6 @@ test('a token that is a string is not retried', async () => {
   assert.deepEqual(server.used, ['stale']);
 });
 
-test('with a wrong clock, expiry costs a retry and nothing else', async () => {
-  for (const skewMs of [-3_600_000, 3_600_000]) {
-    const { server, ping } = setUp({ skewMs });
-    for (let second = 0; second < 35; second++) assert.equal(await ping(1000), 'ok');
-    assert.equal(server.provided, 4);
-  }
-});
-
 test('a provider that fails at first fails the call, and later failures are retried', async () => {
   let isDown = true;
   const provide = (_count, issue) => (isDown ? Promise.reject(new TypeError('fetch failed')) : issue());
@@ -135,10 +129,10 @@ test('an invalid or refused result of a provider is named, but not quoted', asyn
   assert.equal(server.provided, 2);
 });
 
-test('with expires_in, a wrong clock costs no retry', async () => {
+test('a wrong clock costs no retry', async () => {
   for (const skewMs of [-3_600_000, 3_600_000]) {
-    const { server, ping } = setUp({ skewMs, expiresIn: { seconds: 10n } });
-    for (let second = 0; second < 35; second++) await ping(1000);
+    const { server, ping } = setUp({ skewMs });
+    for (let second = 0; second < 35; second++) assert.equal(await ping(1000), 'ok');
     assert.equal(server.used.length, 35);
   }
 });

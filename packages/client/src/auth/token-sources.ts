@@ -3,7 +3,7 @@
  */
 import { AuthService, type WhoAmIResponse } from '@fleetmq/gen/client/auth';
 import type { ScramClient } from '@fleetmq/security/scram';
-import { type Clock, DomainError, isDomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
 import type { Parts } from '../rpc/parts.ts';
@@ -117,16 +117,9 @@ async function identify(token: string, { ports: { clock }, call: callAny }: Sour
     sentAtMs = clock.monotonicMs();
     return checkBody(await channel.unary(AuthService.method.whoAmI, {}, { ...call, token }), 'token');
   });
-  return { value: token, owner: identity, expiresAtMs: expiryOf(identity, sentAtMs, clock) };
-}
-
-/** Before 0.5.0, servers report only a timestamp. */
-function expiryOf({ expiresAt, expiresIn }: WhoAmIResponse, sentAtMs: number, clock: Clock): number {
   // An OIDC token is still accepted for a moment after it has expired.
-  if (expiresIn !== undefined) return sentAtMs + (durationMs(expiresIn) || Number.POSITIVE_INFINITY);
-  const leftMs = expiresAt === undefined ? 0 : durationMs(expiresAt) - clock.wallMs();
-  // The cluster has just accepted the token. If it seems to have expired, this clock is fast.
-  return leftMs > 0 ? clock.monotonicMs() + leftMs : Number.POSITIVE_INFINITY;
+  const leftMs = (identity.expiresIn && durationMs(identity.expiresIn)) || Number.POSITIVE_INFINITY;
+  return { value: token, owner: identity, expiresAtMs: sentAtMs + leftMs };
 }
 
 function base64url(bytes: Uint8Array): string {

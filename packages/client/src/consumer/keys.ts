@@ -172,6 +172,6 @@ function callFindLast(
 export function explainKeyError(thrown: unknown): DomainError {
   const cause = toClientError(thrown);
   if (cause.code !== 'UNIMPLEMENTED') return cause;
-  const text = 'onlyKeys and from: { last } need the url of a gateway of release 0.5.0 or later';
+  const text = 'onlyKeys and from: { last } need the url of a gateway';
   return new DomainError(cause.code, text, { cause });
 }

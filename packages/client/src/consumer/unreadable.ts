@@ -64,12 +64,11 @@ export function reportedUnreadable(
   { code, message }: DomainError,
   resumeOffset: number,
 ): Pick<BufferedBatch, 'endOffset' | 'error'> | undefined {
-  // UnreadableBatchError adds the same words around the reason. Brokers of 0.2.0 report the offset only there.
-  const [, reason = message, offsetInText = 0] =
-    /cannot read offsets \d+ to \d+[^:]*: (.*)(?:;|, or) to skip them, resume from offset (\d+)$/s.exec(message) ?? [];
-  const endOffset = resumeOffset || Number(offsetInText);
-  if (endOffset === 0 || !unreadableCodes.includes(code)) return undefined;
-  return { endOffset, error: new DomainError(code, reason) };
+  if (resumeOffset === 0 || !unreadableCodes.includes(code)) return undefined;
+  // UnreadableBatchError adds the same words around the reason.
+  const [, reason = message] =
+    /cannot read offsets \d+ to \d+[^:]*: (.*)(?:;|, or) to skip them, resume from offset \d+$/s.exec(message) ?? [];
+  return { endOffset: resumeOffset, error: new DomainError(code, reason) };
 }
 
 class UndecodableRecord extends DomainError {}

@@ -13,7 +13,7 @@ export async function jobAt(
   try {
     return await client.queue(name, undecoded).job(position, bounds);
   } catch (error) {
-    if (!isDomainError(error) || !['UNIMPLEMENTED', 'UNSUPPORTED_VERSION'].includes(error.code)) throw error;
+    if (!isDomainError(error) || error.code !== 'UNSUPPORTED_VERSION') throw error;
     return await client.admin.queues.job(name, position, bounds);
   }
 }

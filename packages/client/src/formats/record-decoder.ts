@@ -17,7 +17,7 @@ type Decodable = Pick<ExportedRecord, 'topic' | 'partition' | 'offset' | 'valueB
 const refreshMs = { afterMisfit: 2_000, otherwise: 30_000 };
 const refreshTimeoutMs = 2_000;
 
-/** Returns the newest version, or undefined if there is none. It also works with servers that predate schemas. */
+/** Returns the newest version, or undefined if there is none. */
 export async function findSchema(
   admin: SchemaReader,
   topic: string,

@@ -190,7 +190,7 @@ async function callHistory(
   } catch (thrown) {
     const cause = toClientError(thrown);
     if (cause.code !== 'UNIMPLEMENTED') throw cause;
-    throw new DomainError(cause.code, 'history() needs the url of a gateway of release 0.6.0 or later', { cause });
+    throw new DomainError(cause.code, 'history() needs the url of a gateway', { cause });
   }
 }
 

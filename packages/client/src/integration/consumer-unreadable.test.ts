@@ -4,7 +4,6 @@ import { after, test } from 'node:test';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { UnreadableFrameError } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
 import { connect } from '../node.ts';
 import { turn } from '../testing/background.ts';
 import { fill, numbers } from '../testing/consumer.ts';
@@ -92,32 +91,25 @@ test('a callback skips the batch by resolving, and ends the consumer by rejectin
   assert.equal(committed()[0], 10);
 });
 
-const reports = {
-  resume_offset: new UnreadableFrameError('RECORD_TOO_LARGE', 'too large', 15),
-  'the text of 0.2.0': new DomainError(
-    'RECORD_TOO_LARGE',
-    'cannot read offsets 10 to 14: too large; to skip them, resume from offset 15',
-  ),
-};
-for (const [name, report] of Object.entries(reports)) {
-  test(`a batch that the broker cannot decompress is treated alike, given ${name}`, async (t) => {
-    t.mock.property(cluster, 'batchesPerAnswer', 1);
-    t.mock.method(cluster, 'onSubscribe', (_topic, partition, offset) => {
-      if (partition === 0 && offset === 10) throw report;
-    });
-    const failing = read('run', { group: 'g' });
-    await assert.rejects(failing.done, {
-      ...unreadable,
-      code: 'RECORD_TOO_LARGE',
-      message: /partition 0: (t-0: )?too large; to/,
-    });
-    assert.deepEqual([failing.seen[0], committed()[0]], [range(0, 10), 10]);
-    const skipped: number[] = [];
-    const skipping = read('polls', { group: 'g', until: 'end', onUnreadable: ({ offset }) => skipped.push(offset) });
-    await skipping.done;
-    assert.deepEqual([skipping.seen[0], skipped, committed()], [[...range(0, 10), ...range(15, 20)], [10], [20, 60]]);
+test('a batch that the broker cannot decompress is treated alike', async (t) => {
+  const text = 'cannot read offsets 10 to 14: too large; to skip them, resume from offset 15';
+  const report = new UnreadableFrameError('RECORD_TOO_LARGE', text, 15);
+  t.mock.property(cluster, 'batchesPerAnswer', 1);
+  t.mock.method(cluster, 'onSubscribe', (_topic, partition, offset) => {
+    if (partition === 0 && offset === 10) throw report;
   });
-}
+  const failing = read('run', { group: 'g' });
+  await assert.rejects(failing.done, {
+    ...unreadable,
+    code: 'RECORD_TOO_LARGE',
+    message: /partition 0: (t-0: )?too large; to/,
+  });
+  assert.deepEqual([failing.seen[0], committed()[0]], [range(0, 10), 10]);
+  const skipped: number[] = [];
+  const skipping = read('polls', { group: 'g', until: 'end', onUnreadable: ({ offset }) => skipped.push(offset) });
+  await skipping.done;
+  assert.deepEqual([skipping.seen[0], skipped, committed()], [[...range(0, 10), ...range(15, 20)], [10], [20, 60]]);
+});
 
 test('an unreadable batch past the end is not an error', async () => {
   const { seen, done } = read('records', { until: 10 });

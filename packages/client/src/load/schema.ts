@@ -50,7 +50,7 @@ function jsonReadings(root: unknown): FieldReadings {
   return readings;
 }
 
-/** Returns undefined unless the topic has a schema. It lists the topic first, because older servers lack GetSchema. */
+/** Returns undefined unless the topic has a schema. */
 export function fetchReadings(
   { metadata, clientId }: Pick<ProducerDeps, 'metadata' | 'clientId'>,
   name: string,

@@ -48,7 +48,6 @@ for (const [name, before, now, expected] of [
   ['a restored standby', undefined, [{ ...lone, restored: true }, old, old], 'written'],
   ['a recreated cluster', old, [{ clusterId: 'new', serverCount: 2 }, down, down], 'written'],
   ['a recovered survivor', old, [{ clusterId: 'old', serverCount: 1 }, down, down], 'written'],
-  ['an earlier release', old, [{ clusterId: '' }, old, old], 'written'],
   ['a proxy that refuses the question', undefined, [new DomainError('UNIMPLEMENTED', ''), old, old], 'written'],
 ]) {
   test(`a write to ${name} is ${expected}`, async (t) => {

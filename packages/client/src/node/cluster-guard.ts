@@ -27,7 +27,7 @@ type Identity = Pick<ListLoginMethodsResponse, 'clusterId' | 'serverCount' | 're
 
 /** How long the other addresses have to contradict a lone server. */
 const othersMs = 2_000;
-/** A release before 0.8.0, or a proxy that refuses the call, tells nothing. */
+/** A proxy that refuses the call reveals nothing. */
 const unknown: Identity = { clusterId: '', restored: false };
 
 export class ClusterGuard {

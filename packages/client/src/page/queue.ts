@@ -163,7 +163,7 @@ export class PageQueue<Value, Result, Chunk> {
     const query = queryOf(job);
     const build: FeedBuilder = () => ({
       topic: this.name,
-      job: { ...query, chunks, ...(chunks && watch.canCompact && { compact: true }) },
+      job: { ...query, chunks, compact: chunks },
     });
     await withDeadline(Promise.resolve(this.#added(job)), 'the job', ambientPorts.timers, { signal });
     for await (const update of watch.follow(build, signal)) {
@@ -188,8 +188,8 @@ export class PageQueue<Value, Result, Chunk> {
   }
 }
 
-function chunksOf({ chunks, messages = [] }: Update): Uint8Array[] {
-  return chunks?.texts?.map((text) => bytesOf({ text })) ?? chunks?.data?.map(fromBase64) ?? messages.map(bytesOf);
+function chunksOf({ chunks }: Update): Uint8Array[] {
+  return chunks?.texts?.map((text) => bytesOf({ text })) ?? chunks?.data?.map(fromBase64) ?? [];
 }
 
 function outcomeOf(job: Json<JobStatus>): Parameters<typeof resultOf>[2] {

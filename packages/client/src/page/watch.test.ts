@@ -59,7 +59,7 @@ test('a call that hangs is repeated as soon as the device is online again', asyn
 
 test('a page has no call while it is in the back/forward cache, and continues from its cursor afterwards', async () => {
   const calls = [];
-  const update = Buffer.from('{"updates":[{"cursor":"YQ==","messages":[{"text":"a"}]}]}');
+  const update = Buffer.from('{"updates":[{"cursor":"YQ==","chunks":{"texts":["a"]}}]}');
   async function fetch(_, { body, signal }) {
     calls.push({ ...JSON.parse(Buffer.from(body.subarray(5)).toString()), signal });
     const start = (response) => response.enqueue(Uint8Array.of(0, 0, 0, 0, update.length, ...update));

@@ -38,8 +38,6 @@ const unreadMax = 256;
 const probeTimeoutMs = 15_000;
 
 export class Watch {
-  /** False once a gateway has refused `compact`, as 0.8.0 does. It stays false, because any later call may reach that gateway. */
-  canCompact = true;
   readonly #calls: Calls;
   readonly #state: StreamState<Member>;
   #request: AbortController | undefined;
@@ -165,7 +163,6 @@ export class Watch {
     };
     const onData = (count?: number): void => report({ kind: 'bytes', count });
     let token: Token | undefined;
-    let hasCompact = false;
     try {
       token = await tokens.get();
       const { value } = token;
@@ -176,7 +173,6 @@ export class Watch {
         continueOnError: true,
         wait: wait && toDurationText(wait),
       };
-      hasCompact = body.feeds.some(({ job }) => job?.compact);
       const open = (turn: AbortSignal) =>
         transport.stream<Json<WatchResponse>>({ method, body, token: value, signal: turn }, onData);
       const slots = limitsOf(transport.url)?.slots;
@@ -190,12 +186,6 @@ export class Watch {
       report({ kind: 'closed' });
     } catch (thrown) {
       const error = tokens.explain(token, thrown);
-      // An invalid feed fails alone, so this gateway could not decode the request.
-      if (hasCompact && error.code === 'INVALID_REQUEST') {
-        this.canCompact = false;
-        this.reopen();
-        return;
-      }
       // The gateway ends the whole call when it loses any permission. The next call shows which feed has lost it.
       report({ kind: 'closed', error: token && error.code === 'UNAUTHORIZED' ? asRetriable(error) : error });
     }

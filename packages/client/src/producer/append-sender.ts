@@ -3,7 +3,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type AppendRequestSchema, ProducerService } from '@fleetmq/gen/client/producer';
 import {
-  DomainError,
+  type DomainError,
   formatTopicPartition,
   isGone,
   type Offset,
@@ -160,9 +160,7 @@ export class AppendSender {
     } catch (thrown) {
       const error = toClientError(thrown);
       attempts.mayBeWritten ||= isOutcomeUnknown(error);
-      if (error.code !== 'UNIMPLEMENTED') throw error;
-      const text = `${error.message}: conditional appends need metadata.version 12, so upgrade all nodes and run "fleetmq cluster upgrade"`;
-      throw new DomainError(error.code, text, { cause: error });
+      throw error;
     }
   }
 

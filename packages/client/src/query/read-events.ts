@@ -70,7 +70,5 @@ function contentOf<Key, Value>(
   }
   if (kind.case !== 'record') return undefined;
   const record = new QueryRecord(kind.value, options);
-  // An older gateway sends all partitions.
-  if (options.partitions?.includes(record.partition) === false) return undefined;
   return point.accept(record.topic, record.partition, record.offset) ? { type: 'record', record } : undefined;
 }

@@ -79,7 +79,7 @@ export class JobWriter {
 
   async #send(job: LeasedJob, index: number, value: Uint8Array | null): Promise<void> {
     const { queue, streamTopic: topic } = job;
-    if (topic === undefined || job.run === undefined) throw noStreamTopic(queue, job);
+    if (topic === undefined) throw noStreamTopic(queue);
     const headers: RecordHeader[] = [
       { key: chunkIndexHeader, value: encodeText(String(index)) },
       ...ownerHeadersOf(job),
@@ -206,12 +206,7 @@ function encodeChunk(serde: Serde<unknown>, chunk: unknown): Uint8Array {
   }
 }
 
-function noStreamTopic(queue: string, { run }: LeasedJob): DomainError {
-  if (run === undefined)
-    return new DomainError(
-      'UNSUPPORTED_VERSION',
-      'job.write() needs release 0.8.0 and metadata.version 23: upgrade the cluster',
-    );
+function noStreamTopic(queue: string): DomainError {
   const advice = `create a topic, and call admin.queues.configure('${queue}', { streamTopic }) with its name`;
   return new DomainError('INVALID_CONFIG', `job.write() needs a stream topic, and queue ${queue} has none: ${advice}`);
 }

@@ -28,14 +28,14 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly attempt: number;
   /**
    * Identifies this run of the job, whereas `attempt` repeats after a release, a postponement or the retry of a dead
-   * job. Undefined if the cluster is older than release 0.8.0.
+   * job.
    *
    * Each later run of a job has a greater number, also after a failover, a restart or a restore of the whole cluster.
    * The numbers are not consecutive, can be as large as 2^53, and may be shared by different jobs. They can start over
    * if you restore a single queue into another cluster or under another name, or force an election that loses records
    * of `__queues~state`.
    */
-  readonly run?: number | undefined;
+  readonly run: number;
   /** When the job was appended, in milliseconds since 1970-01-01 UTC. */
   readonly addedAtMs: number;
   /** Describes the last failure, if there was one. */

@@ -39,9 +39,9 @@ const lingeringCallsMax = 16;
 const shortPollMs = 1_000;
 const waitMs = 10_000;
 const timeoutMs = 15_000;
-/** After a server has refused to share waits, such as a gateway of release 0.6.0, it is not asked again for this long. */
+/** After a server or a proxy has refused to share waits, it is not asked again for this long. */
 const refusedMs = 60_000;
-/** This many sessions in a row that cannot even begin count as a refusal, as by a proxy that allows only the older RPCs. */
+/** This many sessions in a row that cannot even begin count as a refusal, as by a proxy that allows only some RPCs. */
 const failedStartsMax = 3;
 const routesMax = 100_000;
 const byClient = new WeakMap<object, LongPolls>();

@@ -37,10 +37,9 @@ for (const [code, options] of [
   });
 }
 
-for (const [name, coordinatorId, limitSeconds, expected] of [
-  ['waits longer', 1, 60, [10, 25, 25]],
-  ['returns to short waits behind a proxy that ends long ones', 1, 15, [10, 25, 10, 10]],
-  ['keeps its short waits with release 0.6.0', 0, 60, [10, 10, 10]],
+for (const [name, limitSeconds, expected] of [
+  ['waits longer', 60, [10, 25, 25]],
+  ['returns to short waits behind a proxy that ends long ones', 15, [10, 25, 10, 10]],
 ]) {
   test(`an idle worker ${name}`, async () => {
     const time = new TestTime();
@@ -48,7 +47,7 @@ for (const [name, coordinatorId, limitSeconds, expected] of [
     const rawUnary = async (_method, request) => {
       waits.push(Number(fromBinary(PollJobsRequestSchema, request).maxWait.seconds));
       if (waits.at(-1) > limitSeconds) throw new DomainError('NOT_AVAILABLE', 'gateway timeout');
-      return toBinary(PollJobsResponseSchema, create(PollJobsResponseSchema, { coordinatorId }));
+      return toBinary(PollJobsResponseSchema, create(PollJobsResponseSchema, { coordinatorId: 1 }));
     };
     const pool = createChannelPool((address) => ({ address, rawUnary }));
     const entrance = { kind: 'gateway', urls: ['fake'] };

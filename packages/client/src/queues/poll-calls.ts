@@ -31,7 +31,7 @@ export interface LeasedJob extends JobPlace {
   readonly attempt: number;
   /** Whether its lease has expired twice. */
   readonly isSuspect: boolean;
-  readonly run: number | undefined;
+  readonly run: number;
   /** Present if the queue has a stream topic. */
   readonly streamTopic: string | undefined;
   readonly addedAtMs: number;
@@ -58,7 +58,6 @@ export interface PollCallsOptions extends LongPollDeps {
 interface Decoded extends Omit<Polled<LeasedJob>, 'sentAtMs' | 'isRetry'> {
   readonly coordinatorId: number;
   readonly waitedMs: number;
-  readonly hasPollQueues: boolean;
 }
 
 const outcomes = {
@@ -163,12 +162,11 @@ export class PollCalls {
             ? this.#waitLong(poll, channel)
             : channel.rawUnary(QueueService.method.pollJobs, bytes, call));
           const polled = decode(response, queue);
-          // A gateway notices a frozen coordinator, and one that names itself also reports how long a request has waited.
-          this.#isIdle =
-            poll.maxWaitMs > 0 && polled.jobs.length === 0 && metadata.viaGateway && polled.coordinatorId > 0;
+          // A gateway notices a frozen coordinator.
+          this.#isIdle = poll.maxWaitMs > 0 && polled.jobs.length === 0 && metadata.viaGateway;
           const route = { brokerId: polled.coordinatorId, channel };
           longPollsOf(this.#options).noteCoordinator(queue, route);
-          this.#jointRoute = polled.hasPollQueues ? route : undefined;
+          this.#jointRoute = route;
           return this.#accept(polled, Math.min(sentAtMs + polled.waitedMs, clock.monotonicMs()), isRetry);
         });
       } catch (thrown) {
@@ -257,7 +255,7 @@ function polledOf(response: PollJobsResponse, queue: string): Decoded {
       headers: record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
       attempt,
       isSuspect: expiredLeases >= suspectExpirations,
-      run: Number(response.run) || undefined,
+      run: Number(response.run),
       streamTopic: response.streamTopic || undefined,
       addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
       error,
@@ -270,7 +268,6 @@ function polledOf(response: PollJobsResponse, queue: string): Decoded {
     allowsPrefetch: response.allowsPrefetch,
     readyCount: response.readyJobs,
     hasSuspects: response.hasSuspects,
-    hasPollQueues: response.hasPollQueues,
     coordinatorId: response.coordinatorId,
     waitedMs: response.waited === undefined ? 0 : durationMs(response.waited),
     refusedReports,

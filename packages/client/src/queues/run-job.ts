@@ -253,7 +253,7 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
   readonly addedAtMs: number;
   readonly lastError: string | undefined;
   readonly #queue: string;
-  readonly #run: number | undefined;
+  readonly #run: number;
   readonly #abort: LazyAbortController;
   readonly #updateProgress: RunningJob['updateProgress'];
   readonly #serde: Serde<unknown>;
@@ -310,7 +310,7 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
     return this.#queue;
   }
 
-  get run(): number | undefined {
+  get run(): number {
     return this.#run;
   }
 

@@ -62,22 +62,16 @@ export function runHeadersOf(
 }
 
 export function needsJobUpdates(what: string): DomainError {
-  return new DomainError(
-    'UNSUPPORTED_VERSION',
-    `${what} needs release 0.6.0 and metadata.version 21: upgrade the cluster`,
-  );
+  return new DomainError('UNSUPPORTED_VERSION', `${what} needs metadata.version 21: run "fleetmq cluster upgrade"`);
 }
 
-/** An older cluster would ignore the headers, so a job that has any is refused before it is sent. */
+/** A cluster at a lower level would ignore the headers, so a job that has any is refused before it is sent. */
 export function checkFor({ priority }: RunOptions, maxWaitMs?: number): JobCheck {
   return ({ name, jobOptions }) => {
     if (maxWaitMs !== undefined && !jobOptions?.hasUpdates) return needsJobUpdates('maxWaitMs');
     if (jobOptions === undefined) {
       const what = 'priority, attempts, backoff, ifPending, checkDuplicate, skipIfPending and delays over 30 days';
-      return new DomainError(
-        'UNSUPPORTED_VERSION',
-        `${what} need release 0.5.0 and metadata.version 20: upgrade the cluster`,
-      );
+      return new DomainError('UNSUPPORTED_VERSION', `${what} need metadata.version 20: run "fleetmq cluster upgrade"`);
     }
     const { priorityLevels } = jobOptions;
     if (priority === undefined || (priority <= priorityLevels && priorityLevels > 1)) return undefined;

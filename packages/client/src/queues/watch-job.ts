@@ -23,7 +23,6 @@ export async function* watchJob(
   signal?: AbortSignal,
 ): AsyncGenerator<JobUpdate> {
   const { metadata, clientId, disconnecting } = deps;
-  // A gateway of 0.8.0 ignores `compact`, and sends messages.
   const feed = { ...queryOf(job), chunks: true, compact: true };
   let cursor = '';
   for (let attempt = 1; ; attempt++) {
@@ -41,12 +40,11 @@ export async function* watchJob(
       withDeadline(iterator.next(), "waiting for the job's stream", metadata.ports.timers, { timeoutMs: silenceMs });
     try {
       for (let response = await next(); !response.done; response = await next()) {
-        for (const { reset, chunks, messages, outcome, ...update } of fromBinary(watch.output, response.value)
-          .updates) {
+        for (const { reset, chunks, outcome, ...update } of fromBinary(watch.output, response.value).updates) {
           attempt = 1;
           cursor = update.cursor;
           const result = outcome && (() => resultOf(queue, job, outcomeOf(outcome)));
-          yield { isReset: reset, chunks: chunks?.data ?? messages.map(({ data }) => data), result };
+          yield { isReset: reset, chunks: chunks?.data ?? [], result };
         }
       }
     } catch (thrown) {
@@ -81,5 +79,5 @@ function outcomeOf({ ref, state, hasResult, data, error, time }: JobStatus): Par
 
 function explain(cause: DomainError): DomainError {
   if (cause.code !== 'UNIMPLEMENTED') return cause;
-  return new DomainError(cause.code, 'stream() needs the url of a gateway of release 0.8.0 or later', { cause });
+  return new DomainError(cause.code, 'stream() needs the url of a gateway', { cause });
 }

@@ -68,7 +68,7 @@ export interface Polled<Job> {
   /** If set, the longest that the worker may go without a request while it runs jobs. */
   readonly heartbeatMs?: number | undefined;
   readonly allowsPrefetch?: boolean;
-  /** With `watches`: about how many more jobs could start. A coordinator before release 0.8.0 omits it. */
+  /** With `watches`: about how many more jobs could start. */
   readonly readyCount?: number | undefined;
   /** With `skipsSuspects`: whether one could start. */
   readonly hasSuspects?: boolean;

@@ -22,7 +22,7 @@ export class GatewayClock {
     this.#clock = clock;
   }
 
-  /** Takes the time in a topic's metadata, which is 0 from a broker or an older gateway, and the device's time at the request. */
+  /** Takes the time in a topic's metadata, which is 0 from a broker, and the device's time at the request. */
   compare(gatewayMs: number, sentAtMs: number): void {
     if (gatewayMs === 0 || this.#hasDiffered) {
       this.#comparedAtMs = undefined;

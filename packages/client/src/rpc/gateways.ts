@@ -182,7 +182,6 @@ export class Gateways {
   }
 }
 
-/** A gateway of release 0.4.0 or earlier reports nothing as unreachable. */
 async function ask(channel: Channel): Promise<Unreachable> {
   const { getClusterMetadata } = MetadataService.method;
   try {

@@ -1,7 +1,7 @@
 /**
  * Finds out whether a browser reaches an origin over HTTP/1.1. Without TLS it always does. With TLS that depends on the proxy,
  * so this reads the protocol of completed requests (https://w3c.github.io/resource-timing/#dom-performanceresourcetiming-nexthopprotocol).
- * For another origin, that needs the header Timing-Allow-Origin, which gateways of release 0.5.0 and earlier do not send.
+ * For another origin, that needs the header Timing-Allow-Origin.
  */
 
 /** Returns a function that reports whether the latest request with a known protocol used HTTP/1.1. */

@@ -72,7 +72,6 @@ export const lateMs = 500;
 
 const hedgesMax = 3;
 const topicsMaxDefault = 10_000;
-const dayMs = 86_400_000;
 
 export class Metadata {
   readonly #options: MetadataOptions;
@@ -337,9 +336,9 @@ export class Metadata {
         .map(({ partition, leaderId, leaderEpoch }) => ({ partition, leaderId, leaderEpoch })),
       hasManyHeaders: result.topic.hasManyHeaders,
       batchBytesMax: result.topic.maxMessageBytes || Number.POSITIVE_INFINITY,
-      // Brokers of 0.2.0 report only a policy that is set on the topic itself.
+      // A queue's policy is only among its settings.
       cleanupPolicy: result.topic.cleanupPolicy || (result.topic.config['cleanup.policy'] ?? 'delete'),
-      deleteRetentionMs: Number(result.topic.deleteRetentionMs ?? result.topic.config['delete.retention.ms'] ?? dayMs),
+      deleteRetentionMs: Number(result.topic.deleteRetentionMs),
       ...(result.topic.hasJobOptions && {
         jobOptions: {
           priorityLevels: Number(result.topic.config['queue.priority.levels'] ?? 1),

@@ -66,8 +66,7 @@ export function isolationLevelOf(isolation: Isolation): IsolationLevel {
 export interface PartitionListing extends PartitionRef {
   readonly offset: Offset;
   /**
-   * The size of the partition's log on its leader's disk, after compression. Present only with the `sizes` option,
-   * and only if the leader runs a release after 0.1.0.
+   * The size of the partition's log on its leader's disk, after compression. Present only with the `sizes` option.
    */
   readonly sizeBytes?: number;
   /** The size of the partition's records in tiered storage. Present only with `sizes`, and only for a tiered topic. */

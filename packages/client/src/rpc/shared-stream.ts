@@ -10,7 +10,7 @@ import { encodeRequest } from './channel.ts';
 import { toClientError } from './errors.ts';
 import { Feed, type FeedRequest } from './feed.ts';
 import type { Handlers } from './interceptor.ts';
-import { meaningOf, type ProbeDeps, probePath } from './stream-path.ts';
+import { isRefusal, type ProbeDeps, probePath } from './stream-path.ts';
 import {
   type Form,
   pollMs,
@@ -124,7 +124,7 @@ export class SharedStream {
       report({ kind: 'closed' });
     } catch (thrown) {
       const error = toClientError(thrown);
-      report({ kind: single ? 'closed' : meaningOf(error), error });
+      report({ kind: !single && isRefusal(error) ? 'refused' : 'closed', error });
     }
   }
 

@@ -25,10 +25,9 @@ export interface ProbeDeps {
 export const probeMs = 1500;
 const timeoutMs = 15_000;
 
-/** OpenFeeds is `unserved` by gateways up to release 0.5.0, and may be `refused` by a proxy. */
-export function meaningOf(error: DomainError): 'unserved' | 'refused' | 'closed' {
-  if (error instanceof ForeignError && ['UNIMPLEMENTED', 'UNAUTHORIZED'].includes(error.code)) return 'refused';
-  return error.code === 'UNIMPLEMENTED' ? 'unserved' : 'closed';
+/** Whether a proxy may have refused OpenFeeds. */
+export function isRefusal(error: DomainError): boolean {
+  return error.code === 'UNIMPLEMENTED' || (error instanceof ForeignError && error.code === 'UNAUTHORIZED');
 }
 
 /** Resolves with undefined if the calls prove nothing new. Never rejects. */
@@ -60,9 +59,8 @@ async function probeOnce({ channel, ports: { clock } }: ProbeDeps, call: ServerS
   try {
     return await timeProbe(clock, channel.rawServerStream(openFeeds, request, call));
   } catch (thrown) {
-    const meaning = meaningOf(toClientError(thrown));
-    if (meaning === 'closed') throw thrown;
-    return meaning === 'unserved' ? 'separate' : undefined;
+    if (!isRefusal(toClientError(thrown))) throw thrown;
+    return undefined;
   }
 }
 

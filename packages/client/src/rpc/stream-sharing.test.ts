@@ -3,14 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromBinary } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
-import { DomainError, pause } from '@fleetmq/shared';
+import { pause } from '@fleetmq/shared';
 import { ForeignError } from '@fleetmq/shared/internal';
 import { TestTime } from '../testing/test-time.ts';
 import { handlersOf, intercept } from './interceptor.ts';
 import { StreamSharing } from './stream-sharing.ts';
 
 for (const [name, fault, fallback] of [
-  ['an old gateway', { refusal: new DomainError('UNIMPLEMENTED', 'no such method') }, ['Subscribe', 'Subscribe']],
   ['a blocking proxy', { refusal: new ForeignError('UNAUTHORIZED', 'HTTP 403') }, ['Subscribe', 'Subscribe']],
   ['a buffering proxy', { isBuffered: true }, ['poll']],
 ]) {

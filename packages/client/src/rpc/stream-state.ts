@@ -39,7 +39,7 @@ export interface Surroundings {
 export type StreamEvent<Feed> =
   | { readonly kind: 'joined' | 'left' | 'finished'; readonly feed: Feed }
   | { readonly kind: 'bytes'; readonly count: number | undefined }
-  | { readonly kind: 'message' | 'timer' | 'unserved' }
+  | { readonly kind: 'message' | 'timer' }
   | { readonly kind: 'closed' | 'refused'; readonly error?: DomainError }
   | { readonly kind: 'probed'; readonly path: Path | undefined };
 
@@ -137,9 +137,6 @@ export class StreamState<Feed extends Member> {
         this.phase = 'refused';
         this.#refusal = event.error;
         this.probeAtMs = this.#nowMs;
-        break;
-      case 'unserved':
-        this.#take('separate');
         break;
       case 'probed':
         assert(this.#isProbing, 'a result needs a probe');

@@ -14,8 +14,7 @@ const announceEveryMs = 20_000;
 /** A hidden tab's timers may fire only once a minute. */
 const forgetAfterMs = 90_000;
 
-/** Clients up to release 0.6.0 announce no turns. */
-type Announcement = readonly [tabId: string, calls: number, turns?: number[]];
+type Announcement = readonly [tabId: string, calls: number, turns: number[]];
 
 export interface HeldCall {
   /** When its turn began, on the wall clock, which the tabs share. */
@@ -37,7 +36,7 @@ export class TabConnections {
     this.#ports = ports;
     this.#channel = channel;
     this.#id = randomId(ports.random);
-    channel.onmessage = ({ data: [id, calls, turns = []] }: MessageEvent<Announcement>) => {
+    channel.onmessage = ({ data: [id, calls, turns] }: MessageEvent<Announcement>) => {
       if (!this.#others.has(id)) this.announce();
       this.#others.set(id, { calls, turns, atMs: ports.clock.monotonicMs() });
       for (const { check } of this.#calls) check?.();

@@ -3,7 +3,7 @@ import type { DescService } from '@bufbuild/protobuf';
 import { type GetTopicMetadataRequest, MetadataService } from '@fleetmq/gen/client/metadata';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import type { ServiceRoutes } from '@fleetmq/rpc';
-import { DomainError, errorNumber } from '@fleetmq/shared';
+import { DomainError, errorNumber, releaseVersion } from '@fleetmq/shared';
 import type { FakePartition } from './fake-partition.ts';
 
 export interface FakeMetadata {
@@ -40,7 +40,7 @@ export function metadataRoutes(cluster: FakeMetadata): ServiceRoutes {
     getClusterMetadata: () => ({
       clusterId: cluster.clusterId,
       metadataVersion: cluster.version,
-      serverVersion: '0.1.0',
+      serverVersion: releaseVersion,
     }),
   };
   return mount(MetadataService, typed, []);
@@ -70,7 +70,10 @@ function topicResult({ topics }: FakeMetadata, name: string): object {
   if (partitions === undefined)
     return { name, errorCode: errorNumber('TOPIC_NOT_FOUND'), errorMessage: 'no such topic' };
   const made = partitions.map(({ leaderId, leaderEpoch }, partition) => ({ partition, leaderId, leaderEpoch }));
-  return { name, topic: { name, topicId: 'f'.repeat(32), partitions: made } };
+  return {
+    name,
+    topic: { name, topicId: 'f'.repeat(32), partitions: made, deleteRetentionMs: 86_400_000n },
+  };
 }
 
 /** Mounts a service whose methods without a handler return UNIMPLEMENTED. */

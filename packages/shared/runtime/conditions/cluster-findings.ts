@@ -1,7 +1,4 @@
-/**
- * Judges a cluster by its description. The controller leader reports these findings, and the CLI derives them for a cluster
- * before 0.5.0, which has no conditions.
- */
+/** Judges a cluster by its description, and words the findings that several roles or the CLI share. */
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus, DescribeClusterResponse } from '@fleetmq/gen/controller/admin';
 import { type backupHealthOf, countOf, type Finding } from '@fleetmq/shared/internal';

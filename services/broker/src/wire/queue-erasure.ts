@@ -42,7 +42,7 @@ const fields = [
   'streamRank',
   'unsearchedCount',
 ] as const;
-/** A coordinator of 0.8.0 knows only this many, so the others are left out while they are 0. */
+/** A coordinator of 0.9.0 sends only this many while the others are 0. */
 const firstFieldCount = 7;
 /** The latest time that a `Date` can hold. */
 const fieldMax = 8_640_000_000_000_000n;
@@ -60,6 +60,5 @@ export function erasureCursorFromProto(numbers: readonly bigint[]): ErasureCurso
 
 export function erasureCursorToProto(cursor: ErasureCursor): bigint[] {
   if (cursor.phase === erasurePhase.done) return [];
-  const numbers = fields.map((field) => BigInt(cursor[field]));
-  return numbers.slice(firstFieldCount).some((number) => number > 0n) ? numbers : numbers.slice(0, firstFieldCount);
+  return fields.map((field) => BigInt(cursor[field]));
 }

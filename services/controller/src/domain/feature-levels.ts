@@ -11,6 +11,7 @@ import {
   whatLevelBrings,
 } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
+import { olderReleaseError, previousRelease } from '@fleetmq/shared/internal';
 import type { SetFeatures } from './commands.ts';
 
 /** The feature levels that a node reports as supported. `features` is undefined if the node does not respond. */
@@ -32,6 +33,14 @@ export interface FeatureReport {
   readonly next: string;
   /** What the operator should know about a change of the level. */
   readonly note?: string;
+}
+
+/**
+ * Throws UNSUPPORTED_VERSION if the levels that a node supports show that it is older than the previous release. The state machine
+ * must never call this, because it replays the registrations of such nodes.
+ */
+export function requireRecentRelease(node: string, supported: FeatureLevels): void {
+  if (levelOf(supported, 'metadata.version') < previousRelease.level) throw olderReleaseError(node);
 }
 
 /** Returns one report per feature, sorted by name. */

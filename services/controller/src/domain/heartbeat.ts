@@ -42,13 +42,13 @@ export interface Heartbeat extends BrokerLife {
   readonly moving: readonly MovingPartition[];
   /** Set only while the broker's disk is too full for producers. */
   readonly fullDiskFreeBytes?: number;
-  /** Set only while the whole broker cannot be counted on. Releases before 0.9.0 report only a full disk. */
+  /** Set only while the whole broker cannot be counted on. */
   readonly impairment?: string;
   /** Identifies the change that produced `metadataVersion`, if the broker knows it. */
   readonly metadataStamp?: number;
   /** Set only while the broker's retention and compaction are paused. */
   readonly deletionPaused?: true;
-  /** The broker's `limits.partitions`, which older releases do not report. */
+  /** The broker's `limits.partitions`. */
   readonly partitionsMax?: number;
   readonly speed?: Speed;
   readonly lostPeers?: readonly LostPeer[];

@@ -27,6 +27,8 @@ import { decodeRequest } from '@fleetmq/rpc/internal';
 import { checkPrincipal } from '@fleetmq/security';
 import { checkSubject } from '@fleetmq/security/internal';
 import { DomainError, type PartitionId, toSafeInteger } from '@fleetmq/shared';
+import { requireRecentRelease } from '../domain/feature-levels.ts';
+import type { Heartbeat } from '../domain/heartbeat.ts';
 import type { RemovedReplicas } from '../domain/removed-replicas.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
 import type { CapacityGuard } from '../shell/metadata/capacity-guard.ts';
@@ -71,7 +73,9 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
   const routes = typedRoutes(ControllerBrokerService, {
     async registerBroker(request, { signal }) {
       const clusterId = clusterName.require(request.clusterId);
-      const brokerEpoch = await sessions.register(registrationFromProto(request), signal);
+      const registration = registrationFromProto(request);
+      requireRecentRelease(`broker ${registration.brokerId}`, registration.features);
+      const brokerEpoch = await sessions.register(registration, signal);
       return create(RegisterBrokerResponseSchema, {
         clusterId,
         brokerEpoch: BigInt(brokerEpoch),
@@ -87,7 +91,8 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
     async heartbeatBroker(request, { signal }) {
       clusterName.refuseOther(request.clusterId);
       const beat = heartbeatFromProto(request);
-      await options.lostMetadata.check(beat, request.clusterId !== '', signal);
+      requireRecentSender(options, beat);
+      await options.lostMetadata.check(beat, signal);
       const response = heartbeatToProto(await sessions.heartbeat(beat, signal));
       options.capacity.onHeartbeat(beat);
       response.removedLogs = request.unassignedLogs.filter(({ topicId, partition }) => {
@@ -153,6 +158,12 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
     watchMetadata(options, decodeRequest(method, bytes), signal),
   );
   return { ...routes, raw: [rawWatch] };
+}
+
+/** A broker that has outlived the upgrade of the controllers does not register again. */
+function requireRecentSender({ image }: ClusterRoutesOptions, { brokerId, brokerEpoch }: Heartbeat): void {
+  const broker = image().broker(brokerId);
+  if (broker?.brokerEpoch === brokerEpoch) requireRecentRelease(`broker ${brokerId}`, broker.features);
 }
 
 async function deletePartitions(

@@ -7,6 +7,7 @@ import { type MetadataImage, unsupportedFeature } from '@fleetmq/metadata';
 import { isSecuredData } from '@fleetmq/metadata/internal';
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError, toSafeInteger } from '@fleetmq/shared';
+import { requireRecentRelease } from '../domain/feature-levels.ts';
 import type { GatewayWatches } from '../shell/metadata/gateway-watches.ts';
 import type { MetadataFeed } from '../shell/metadata/metadata-feed.ts';
 import type { ClusterName } from '../shell/quorum/cluster-name.ts';
@@ -36,6 +37,7 @@ export async function* watchMetadata(
   const signal = AbortSignal.any([callSignal, stopping]);
   const known = toMap(request.features);
   const watcher = request.watcher.slice(0, 64);
+  requireRecentRelease(watcher, known);
   using _counted = gateways.add({ watcher, features: known });
   for await (const message of feed.watch({ fromVersion, fromStamp, watcher }, signal)) {
     // Check before every message, because a feature level can be raised during the watch. Version 0 has no metadata.

@@ -116,8 +116,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
 }
 
 function leaderPolicyOf({ broker, balance }: Start['config']) {
-  // A configuration object that was written for an earlier release lacks `slow-ms`.
-  return { slowMs: broker['slow-ms'] ?? 0, returnsLeaders: balance['interval-ms'] > 0 };
+  return { slowMs: broker['slow-ms'], returnsLeaders: balance['interval-ms'] > 0 };
 }
 
 /** What a controller knows about brokers because a server runs both, under one ID. */

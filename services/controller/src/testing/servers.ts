@@ -1,5 +1,6 @@
 /** A cluster of servers without processes, for tests of the planner. Replicas catch up, and removed servers exit, at once. */
 import assert from 'node:assert/strict';
+import { supportedFeatures } from '@fleetmq/metadata';
 import type { ServerImage, ServerRegistry } from '@fleetmq/metadata/internal';
 import type { BrokerId } from '@fleetmq/shared';
 import {
@@ -64,7 +65,7 @@ export class ServerModel {
       machineHash: `machine-${server}`,
       host: `host-${server}`,
       port: 7600,
-      features: image.cluster.features,
+      features: supportedFeatures,
     };
     this.invite(applicant.secretHash);
     this.machine.do({

@@ -94,8 +94,3 @@ test('each group is listed once, by a gateway that every client knows, through s
     ['bc', 'bc', 'c', 'c', 'a', 'a'],
   );
 });
-
-test('a peer of an earlier release is not relied on to list its share', () => {
-  const view = viewOf('a', [peer('b', 0, { presentSinceMs: 0 })]);
-  assert.ok(groups.every((group) => view.lists(group)));
-});

@@ -91,10 +91,10 @@ interface Candidate {
 
 /**
  * A client with outdated metadata does not ask a new gateway for its groups, so a new one leaves its share to the others. The
- * rule uses only what the gateways announce, so they all agree. A peer of an earlier release follows another rule, and does not count.
+ * rule uses only what the gateways announce, so they all agree.
  */
 function listersAmong(self: Candidate, others: readonly Candidate[]): KafkaBroker[] {
-  const candidates = [self, ...others.filter(({ presence }) => presence.presentSinceMs > 0)];
+  const candidates = [self, ...others];
   const firstMs = Math.min(...candidates.map(({ presence }) => presence.presentSinceMs));
   const known = candidates.filter(({ presence }) => presence.settled || presence.presentSinceMs < firstMs + startupMs);
   return known.map(({ broker }) => broker);

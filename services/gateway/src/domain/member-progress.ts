@@ -13,7 +13,7 @@ export interface ProgressRules {
   readonly uncommittedMax: number | undefined;
 }
 
-/** The timeouts with which the member joined. Old coordinators do not report them. */
+/** The timeouts with which the member joined. */
 export interface JoinedTimeouts {
   readonly rebalanceTimeoutMs: number | undefined;
   /** Undefined if the member has the brokers' default. */

@@ -36,7 +36,6 @@ export function backupRoutes(upstreams: Upstreams): ServiceRoutes {
   return typedRoutes(BackupService, {
     async getBackupStatus(request, call) {
       const { image } = upstreams;
-      // Brokers of an earlier release do not have this service.
       const isSupported = hasLevel(image.cluster.features, backupLevel);
       const { responses } = await askBrokers(upstreams, method.getBackupStatus, request, call).catch(
         (error: unknown) => {

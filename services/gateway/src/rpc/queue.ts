@@ -33,7 +33,6 @@ export function queueRoutes({
   const forward =
     (call: DescMethod, level: Parameters<typeof requireLevel>[1] = queuesLevel) =>
     (request: Uint8Array, context: RawContext) => {
-      // Brokers of an earlier release do not have this service.
       requireLevel(upstreams.image.cluster.features, level);
       const { queue, workerId, mayWait } = readQueueRequest(call.input, request);
       if (call === method.pollJobs) drops.noteWorker(context, queue, workerId);

@@ -316,7 +316,7 @@ export const rows = [
   ),
   claim(
     'ListTransactionsRequest.page_size',
-    'Maximum: 10,000, or 1,000 before release 0.4.0. More fails with INVALID_REQUEST.',
+    'Maximum: 10,000. More fails with INVALID_REQUEST.',
     limits({ max: 10_000 }, (rpc, pageSize) => rpc.ListTransactions({ pageSize })),
   ),
   claim(

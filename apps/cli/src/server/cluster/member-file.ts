@@ -23,7 +23,7 @@ const memberSchema = z.object({
   mode: z.enum(['open', 'secured']),
   /** As `id@host:port`. */
   peers: z.array(z.string()),
-  /** See `shared-settings.ts`. Release 0.7.0 ignores them. */
+  /** See `shared-settings.ts`. */
   settings: z.record(z.string(), z.string()).optional(),
 });
 

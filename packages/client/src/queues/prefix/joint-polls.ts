@@ -29,7 +29,7 @@ const callsInFlightMax = 4;
 /** A request stops growing at this size, so that it usually fits the client's shared stream. */
 const requestBytes = 48 * 1_024;
 const timeoutMs = 5_000;
-/** A gateway of release 0.8.0, or a proxy that allows only the older RPCs, is not asked again for this long. */
+/** A proxy that refuses the call is not asked again for this long. */
 const refusedMs = 60_000;
 const failuresMax = 2 * callsInFlightMax;
 

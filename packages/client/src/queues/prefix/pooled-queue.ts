@@ -23,8 +23,6 @@ export interface PooledQueuePorts<Job extends JobPlace>
   assign(caller: PooledQueue<Job>): number;
   /** Called when slots may have become free or wanted. */
   onChange(): void;
-  /** How often to ask for jobs if the coordinator cannot be watched. */
-  pollIntervalMs(): number;
 }
 
 interface Parked<Job> {
@@ -55,7 +53,7 @@ export class PooledQueue<Job extends JobPlace> {
   #readyCount = 0;
   #isWatching = false;
   /** What the latest response has said about the queue. */
-  #latest: Pick<Polled<Job>, 'heartbeatMs' | 'readyCount' | 'sentAtMs'> | undefined;
+  #latest: Pick<Polled<Job>, 'heartbeatMs' | 'sentAtMs'> | undefined;
 
   constructor(concurrency: number, ports: PooledQueuePorts<Job>, lastRequestId: number) {
     this.#ports = ports;
@@ -174,14 +172,13 @@ export class PooledQueue<Job extends JobPlace> {
     // After a retry, or if the concurrency was lowered, some jobs may find no slot. Those are released without running.
     const keptCount = turns.take(this, polled.jobs.length);
     for (const job of polled.jobs.slice(0, keptCount)) this.#jobs.set(job, false);
-    this.#note(polled, slots === 0 ? this.#readyCount : 2 * polled.jobs.length);
+    this.#note(polled);
     return polled;
   }
 
-  /** `guessedCount` applies if the coordinator does not count its ready jobs. */
-  #note({ heartbeatMs, readyCount, sentAtMs }: Polled<Job>, guessedCount: number): void {
-    this.#latest = { heartbeatMs, readyCount, sentAtMs };
-    this.#readyCount = readyCount ?? guessedCount;
+  #note({ heartbeatMs, readyCount = 0, sentAtMs }: Polled<Job>): void {
+    this.#latest = { heartbeatMs, sentAtMs };
+    this.#readyCount = readyCount;
   }
 
   #step(): void {
@@ -206,20 +203,15 @@ export class PooledQueue<Job extends JobPlace> {
   }
 
   async #untilReady(): Promise<void> {
-    const { clock, timers, pollIntervalMs } = this.#ports;
+    const { clock, timers } = this.#ports;
     const { signal } = this.#ending;
-    if (this.#latest !== undefined && this.#latest.readyCount === undefined) {
-      await sleep(pollIntervalMs(), timers, signal);
-      this.#readyCount ||= 1;
-      return;
-    }
     const nextMs = clock.monotonicMs() + pauseMs;
     const watch = { requestId: watchRequestId, reports: [], maxJobs: 0, maxWaitMs: watchMs, stopsWaiting: false };
     const polled = await this.#send({ ...watch, watches: true });
-    this.#note(polled, 1);
+    this.#note(polled);
     if (polled.cancelled?.length && this.#parked?.isSent === false) this.#unpark({ ...polled, jobs: [] });
     const leftMs = nextMs - clock.monotonicMs();
-    if (polled.readyCount === 0 && leftMs > 0) await sleep(leftMs, timers, signal);
+    if (!polled.readyCount && leftMs > 0) await sleep(leftMs, timers, signal);
   }
 
   #unpark(polled: Polled<Job>): void {

@@ -12,7 +12,6 @@ class ModelQueue {
   leasedCount = 0;
   calls = 0;
   isDown = false;
-  isOld = false;
   error = undefined;
   wake = () => undefined;
   #nextOffset = 0;
@@ -29,7 +28,7 @@ class ModelQueue {
       mayLease = poll.mayLease?.() ?? true;
     }
     this.calls++;
-    if (poll.maxWaitMs > 0 && this.waiting.length === 0 && !this.isOld && !this.error)
+    if (poll.maxWaitMs > 0 && this.waiting.length === 0 && !this.error)
       await new Promise((wake) => Object.assign(this, { wake }));
     if (this.error) throw this.error;
     for (const { outcome, lease } of poll.reports) {
@@ -39,7 +38,7 @@ class ModelQueue {
     const jobs = this.waiting.splice(0, mayLease ? poll.maxJobs : 0).map((job) => ({ ...job, queue: this }));
     this.leasedCount += jobs.length;
     if (this.waiting.length > 0) this.wake();
-    return { jobs, leaseMs: 30_000, refusedReports: [], readyCount: this.isOld ? undefined : this.waiting.length };
+    return { jobs, leaseMs: 30_000, refusedReports: [], readyCount: this.waiting.length };
   }
 }
 
@@ -200,13 +199,12 @@ test('queues above the limit are skipped, which is reported once', () => {
   assert.match(errors[0].message, /skips 2, such as q10000/);
 });
 
-test('in random histories with outages and old coordinators, every job runs once, within the concurrency', async () => {
+test('in random histories with outages, every job runs once, within the concurrency', async () => {
   const random = seededRandom(testSeed);
   const below = (count) => Math.floor(random.next() * count);
   for (let history = 0; history < 25; history++) {
     const concurrency = 1 + below(8);
     const { pool, time, queues, seen } = await start(concurrency, 1 + below(10), () => below(5));
-    for (const queue of queues) queue.isOld = below(4) === 0;
     let addedCount = 0;
     for (let step = 0; step < 60; step++) {
       const queue = queues[below(queues.length)];

@@ -20,9 +20,6 @@ export interface QueuePoolPorts<Job>
 
 /** A broker shares this many waits of one client. */
 export const queuesMax = 10_000;
-/** Without watches, each idle queue is polled at this interval, or less often if that would exceed `pollsPerSecondMax`. */
-const pollIntervalMsMin = 1_000;
-const pollsPerSecondMax = 200;
 
 export class QueuePool<Job extends JobPlace> {
   /** Names the worker in messages. */
@@ -110,7 +107,6 @@ export class QueuePool<Job extends JobPlace> {
         connect: (signal) => this.#ports.connect(name, signal),
         assign: this.#assign,
         onChange: this.#schedule,
-        pollIntervalMs: () => Math.max(pollIntervalMsMin, (1_000 * this.#queues.size) / pollsPerSecondMax),
         onEnd: (error) => this.#remove(name, queue, error),
       },
       this.#lastRequestId,

@@ -10,7 +10,7 @@ export interface StreamEvidence {
 
 export const unsurveyedStreams: Holder = undated(
   'stream',
-  'The brokers have not yet searched all stream topics for the output of jobs. Ask again. That needs a leader for each partition, and release 0.9.0 on every broker.',
+  'The brokers have not yet searched all stream topics for the output of jobs. Ask again. That needs a leader for each partition.',
 );
 
 export function streamHolders({ name, isErasable, strayJob }: StreamEvidence): Holder[] {

@@ -43,7 +43,7 @@ export class ImportSpace {
     this.#options = options;
   }
 
-  /** Returns undefined if the broker is down, cannot measure its disk, or runs an older release. */
+  /** Returns undefined if the broker is down or cannot measure its disk. */
   async of(brokerId: number): Promise<BrokerSpace | undefined> {
     const { localId, image, askPeer } = this.#options;
     try {

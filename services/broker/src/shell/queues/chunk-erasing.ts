@@ -16,7 +16,7 @@ import { selectsOwner } from '../../domain/job-keys.ts';
 import { searchedOffsetsToProto } from '../../wire/erasure.ts';
 import type { ErasureCursor } from '../../wire/queue-erasure.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
-import { findStreamTopics, ignoreOldBroker } from '../streams/stream-topics.ts';
+import { findStreamTopics } from '../streams/stream-topics.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
 export interface ChunkErasureRequest {
@@ -80,22 +80,22 @@ export class ChunkErasure {
     const { position: fromOffset, endOffset: toOffset } = cursor;
     const offsets = toOffset === 0 ? undefined : searchedOffsetsToProto({ fromOffset, toOffset });
     const response = await this.#call(topic, offsets, undefined);
-    if (response === undefined || response.hasUnreadable) cursor.unsearchedCount++;
-    const { remaining, unownedKeys = [] } = response ?? {};
+    if (response.hasUnreadable) cursor.unsearchedCount++;
+    const { remaining, unownedKeys } = response;
     const jobs = await this.#selectJobs(unownedKeys.flatMap((key) => parseStreamKey(key) ?? []));
     let searched = offsets && { ...offsets, toOffset: remaining?.fromOffset ?? offsets.toOffset };
-    while (jobs.length > 0 && searched !== undefined) searched = (await this.#call(topic, searched, jobs))?.remaining;
+    while (jobs.length > 0 && searched !== undefined) searched = (await this.#call(topic, searched, jobs)).remaining;
     if (remaining === undefined) return this.#moveTo(cursor.streamRank, cursor.partition + 1);
     cursor.position = Number(remaining.fromOffset);
     cursor.endOffset = Number(remaining.toOffset);
   }
 
-  /** Without `jobs`, the selector applies. Returns undefined if the leader is too old. */
+  /** Without `jobs`, the selector applies. */
   async #call(
     { name: topic, topicId }: TopicImage,
     offsets: Offsets | undefined,
     jobs: string[] | undefined,
-  ): Promise<EraseChunksResponse | undefined> {
+  ): Promise<EraseChunksResponse> {
     const { brokers, wireSelector, validateOnly } = this.#request;
     const { partition } = this.#cursor;
     const target = { topicPartition: { topic, partition }, topicId, queue: this.#runner.topic.name };
@@ -103,9 +103,8 @@ export class ChunkErasure {
     const request = { ...target, ...selection, offsets, validateOnly };
     const response = await brokers
       .call(brokers.leaderOf(topicId, partition), QueuePeerService.method.eraseChunks, request, callTimeoutMs)
-      .catch(ignoreOldBroker)
       .catch((cause: unknown) => Promise.reject(failureIn(`the stream topic ${topic}`, cause)));
-    this.count += response?.count ?? 0;
+    this.count += response.count;
     return response;
   }
 

@@ -280,7 +280,7 @@ function remainsOf(cursor: ErasureCursor, queue: string): string[] {
     );
   if (unsearchedCount > 0)
     sentences.push(
-      `Part of the output of the queue ${queue} was not searched, because it is corrupt or its leader is older than 0.9.0. See fleetmq cluster health, upgrade the brokers, and erase again.`,
+      `Part of the output of the queue ${queue} was not searched, because it is corrupt. See fleetmq cluster health, repair it, and erase again.`,
     );
   return sentences;
 }

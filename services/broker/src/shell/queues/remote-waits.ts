@@ -16,7 +16,7 @@ export interface RemoteWaitsOptions {
 
 const waitMs = 5_000;
 const callTimeoutMs = 10_000;
-/** A broker that is full, or of release 0.6.0, is not asked again for this long. */
+/** A broker that is full is not asked again for this long. */
 const refusedMs = 60_000;
 
 export class RemoteWaits {
@@ -59,7 +59,7 @@ export class RemoteWaits {
       this.#checkLeaders();
       return ended;
     } catch (error) {
-      if (isDomainError(error) && (error.code === 'UNIMPLEMENTED' || error.code === 'LIMIT_EXCEEDED'))
+      if (isDomainError(error) && error.code === 'LIMIT_EXCEEDED')
         this.#refusedUntilMs = clock.monotonicMs() + refusedMs;
       throw error;
     }

@@ -67,8 +67,7 @@ export class RebuildCheck {
       }
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      // A broker of an earlier release cannot tell, and replicas are then rebuilt as they were in that release.
-      return error.code === 'UNIMPLEMENTED' ? 'intact' : 'unknown';
+      return 'unknown';
     }
   }
 }

@@ -1,8 +1,7 @@
 /** Asks every broker which topics have the output of jobs. A fenced broker leads nothing, and the status lists its disk. */
-import { QueuePeerService, type SurveyedPartition } from '@fleetmq/gen/broker/queue';
+import { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import { effectiveQueueConfig, hasLevel, isQueue, type MetadataImage, type TopicImage } from '@fleetmq/metadata';
 import { jobStreamsLevel } from '@fleetmq/metadata/internal';
-import { isDomainError } from '@fleetmq/shared';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
 export interface StreamTopics {
@@ -26,12 +25,10 @@ export async function findStreamTopics(brokers: BrokerCalls, of: TopicImage, add
     ? image.brokers().filter(({ state }) => state !== 'fenced')
     : [];
   const responses = await Promise.all(
-    asked.map(({ brokerId }) =>
-      brokers.call(brokerId, QueuePeerService.method.surveyStreams, request, callTimeoutMs).catch(ignoreOldBroker),
-    ),
+    asked.map(({ brokerId }) => brokers.call(brokerId, QueuePeerService.method.surveyStreams, request, callTimeoutMs)),
   );
   const byTopic = Map.groupBy(
-    responses.flatMap((response): SurveyedPartition[] => response?.partitions ?? []),
+    responses.flatMap(({ partitions }) => partitions),
     ({ topic }) => topic,
   );
   const found = [...byTopic].flatMap(([name, partitions]) => {
@@ -43,7 +40,7 @@ export async function findStreamTopics(brokers: BrokerCalls, of: TopicImage, add
   const reported = new Set(byTopic.get(query.topic)?.map(({ partition }) => partition));
   return {
     found,
-    isReading: responses.some((response) => response?.isComplete === false),
+    isReading: responses.some(({ isComplete }) => !isComplete),
     unreported: reported.size < (current?.partitionCount ?? 0) ? current : undefined,
   };
 }
@@ -51,9 +48,4 @@ export async function findStreamTopics(brokers: BrokerCalls, of: TopicImage, add
 export function namedStreamTopics(image: MetadataImage): Set<string> {
   const queues = image.topics().filter(isQueue);
   return new Set(queues.flatMap((queue) => effectiveQueueConfig(queue).streamTopic ?? []));
-}
-
-export function ignoreOldBroker(error: unknown): undefined {
-  if (isDomainError(error) && error.code === 'UNIMPLEMENTED') return undefined;
-  throw error;
 }

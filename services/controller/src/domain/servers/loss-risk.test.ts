@@ -75,7 +75,6 @@ for (const [name, facts, expected, mayBeBrief] of [
   ],
   ['an impaired broker', { impaired: { 3: 'it is read-only' } }, /topic t would stop .*it is read-only$/],
   ['an impaired broker without replicas', { ids: five, impaired: { 5: 'it is read-only' } }, /can lose any/],
-  ['an earlier release', { checks: { 2: 'unsupported' } }, /any one server, but the links of 1 server of an earlier/],
   ['a lagging replica', { inSyncReplicas: [1, 2] }, /topic t would stop \(0 of 1 partitions are safe\)$/],
   ['no leader', { leaderId: 0 }, /topic t would stop/],
   ['a full disk', { full: [3] }, /topic t would stop .*the disk of server 3 is full$/],

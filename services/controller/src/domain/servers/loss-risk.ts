@@ -1,7 +1,7 @@
 /**
  * Answers "can I lose a machine now?" by working out what would remain: a majority of voters that reach each other, and in each
  * partition enough in-sync replicas that could take a write. A node counts only on recent evidence, so what is unknown is never a yes.
- * The catalogue of conditions decides which states impair a node. Nodes before 0.9.0 report only one of them, which is a full disk.
+ * The catalogue of conditions decides which states impair a node.
  *
  * The worst node to lose is always one that counts. It is therefore enough that the quorum and each partition have one to spare.
  */
@@ -35,8 +35,8 @@ export interface Evidence {
   readonly view: MetadataView;
   readonly controllers: readonly Pick<ControllerFacts, 'controllerId' | 'isVoter' | 'isActive'>[];
   readonly isJoint: boolean;
-  /** Returns undefined without a recent report. A controller before 0.8.0 cannot check, and a rolling upgrade must still get its yes. */
-  readonly checkOf: (controllerId: number) => PeerCheck | 'unsupported' | undefined;
+  /** Returns undefined without a recent report. */
+  readonly checkOf: (controllerId: number) => PeerCheck | undefined;
   readonly brokers: BrokerEvidence;
 }
 
@@ -55,20 +55,16 @@ export function lossRiskOf(evidence: Evidence): LossRisk {
   const node = hasServers ? 'server' : 'node';
   if (reasons.length > 0)
     return { canLoseServer: false, summary: `the cluster cannot lose a ${node} now: ${listOf(reasons, '; ')}` };
-  const unchecked = evidence.controllers.filter(({ controllerId }) => evidence.checkOf(controllerId) === 'unsupported');
-  const provisos = [];
-  if (replicas.accepted.length > 0) provisos.push(`, except for ${topicsOf(replicas.accepted)}, with a single replica`);
-  if (unchecked.length > 0)
-    provisos.push(`, but the links of ${countOf(unchecked.length, controller)} of an earlier release are not checked`);
-  return { canLoseServer: true, summary: `the cluster can lose any one ${node}${provisos.join('')}` };
+  const proviso =
+    replicas.accepted.length > 0 ? `, except for ${topicsOf(replicas.accepted)}, with a single replica` : '';
+  return { canLoseServer: true, summary: `the cluster can lose any one ${node}${proviso}` };
 }
 
 /** Returns the evidence as it would be if every missing report arrived, and every link worked. A busy machine loses both for a moment. */
 export function withoutLapses(evidence: Evidence): Evidence {
   const reachedIds = evidence.controllers.map(({ controllerId }) => controllerId);
   const checkOf = (controllerId: number): PeerCheck => {
-    const check = evidence.checkOf(controllerId);
-    const own = typeof check === 'object' ? check : { isOutOfSpace: false, impairment: '' };
+    const own = evidence.checkOf(controllerId) ?? { isOutOfSpace: false, impairment: '' };
     return { ...own, reachedIds, missedIds: [] };
   };
   return { ...evidence, checkOf, brokers: { ...evidence.brokers, isHeard: () => true, isCut: () => false } };
@@ -83,7 +79,6 @@ function quorumReasons({ controllers, isJoint, checkOf }: Evidence, noun: string
   if (isJoint) return ['the voters are changing'];
   return running.flatMap(({ controllerId: id, isVoter }) => {
     const check = checkOf(id);
-    if (check === 'unsupported') return [];
     if (isVoter && check?.isOutOfSpace) return `the controller's disk of ${noun} ${id} is full`;
     if (isVoter && check?.impairment) return check.impairment;
     const unreached = voterIds.filter((voterId) => voterId !== id && !check?.reachedIds.includes(voterId));

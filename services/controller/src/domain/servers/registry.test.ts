@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { supportedFeatures } from '@fleetmq/metadata';
 import { Machine } from '../../testing/machine.ts';
 import { ServerModel } from '../../testing/servers.ts';
 import { decodeImage, encodeImage } from '../../wire/snapshot.ts';
@@ -18,7 +19,7 @@ function admission({ machine: { image } }, { nowMs = 0, ending, ...change }) {
     machineHash: 'new',
     host: 'new',
     port: 7600,
-    features: image.cluster.features,
+    features: supportedFeatures,
   };
   return planAdmission(image, { ...applicant, ...change }, { nowMs, whyEnded: () => ending });
 }
@@ -33,7 +34,7 @@ for (const [name, change, expected] of [
   ["another machine's secret", { secretHash: 'secret-2' }, 'UNAUTHENTICATED'],
   ["another server's address", { host: 'host-1' }, 'INVALID_REQUEST'],
   ['a port without room for the other listeners', { port: 65_530 }, 'INVALID_REQUEST'],
-  ['an older release', { features: new Map([['metadata.version', 21]]) }, 'UNSUPPORTED_VERSION'],
+  ['a release before the previous one', { features: new Map([['metadata.version', 23]]) }, 'UNSUPPORTED_VERSION'],
 ]) {
   test(`admitting ${name} gives ${expected}`, () => {
     const admit = () => admission(invited(), change).servers.find(({ host }) => host === 'new').serverId;

@@ -12,6 +12,7 @@ import {
 } from '@fleetmq/metadata/internal';
 import { type BrokerId, DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
+import { requireRecentRelease } from '../feature-levels.ts';
 import { membersMax, refusalOfAddress } from '../membership.ts';
 import type { MetadataView } from '../view.ts';
 
@@ -112,6 +113,7 @@ export function planAdmission(view: MetadataView, applicant: Applicant, moment: 
   const known = registry.servers.find((each) => each.machineHash === machineHash);
   if (invitation.serverId !== 0 && invitation.serverId !== known?.serverId)
     throw invalidInvitation('has already been used');
+  requireRecentRelease('the joining server', applicant.features);
   const why = unsupportedFeature(view.cluster.features, applicant.features);
   if (why !== undefined) throw new DomainError('UNSUPPORTED_VERSION', `the joining server is too old: ${why}`);
   if (known?.state === 'leaving') {

@@ -29,11 +29,8 @@ export class LostMetadata {
     this.#options = options;
   }
 
-  /**
-   * Throws WRONG_CLUSTER if the broker's metadata is not in the quorum's history. `isMember` is false if the broker did
-   * not name its cluster, as 0.2.0 does not; it may belong to another one, and so cannot suspend this one.
-   */
-  async check(beat: Heartbeat, isMember: boolean, signal: AbortSignal): Promise<void> {
+  /** Throws WRONG_CLUSTER if the broker's metadata is not in the quorum's history. */
+  async check(beat: Heartbeat, signal: AbortSignal): Promise<void> {
     const { leader, feed, proposals, clock, logger, sessionTimeoutMs } = this.#options;
     const { brokerId, metadataVersion, metadataStamp = 0 } = beat;
     if (metadataVersion <= leader.image.version && !feed.isDivergent(metadataVersion, metadataStamp)) return;
@@ -44,7 +41,7 @@ export class LostMetadata {
     const node = `broker ${brokerId}`;
     const error = isAhead ? olderMetadata(version, node, metadataVersion) : differentHistory(node, metadataVersion);
     const text = error.message;
-    if (isMember) proposals.suspend(new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 500 }), sessionTimeoutMs);
+    proposals.suspend(new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 500 }), sessionTimeoutMs);
     if (clock.monotonicMs() - this.#loggedAtMs >= logIntervalMs) {
       this.#loggedAtMs = clock.monotonicMs();
       logger.error({ broker: brokerId }, text);

@@ -312,10 +312,9 @@ export class MetadataFeed {
     };
   }
 
-  async #catchUp({ fromVersion: version, fromStamp, watcher }: WatchRequest, signal: AbortSignal): Promise<void> {
+  async #catchUp({ fromVersion: version, watcher }: WatchRequest, signal: AbortSignal): Promise<void> {
     const { view, leadership, confirm } = this.#options;
-    // Watchers of release 0.2.0 send no stamp, and would take WRONG_CLUSTER for a reason to exit.
-    if (fromStamp !== 0 && leadership.isReady && view().version < version) {
+    if (leadership.isReady && view().version < version) {
       await confirm(signal);
       if (view().version < version) throw olderMetadata(view().version, watcher, version);
     }

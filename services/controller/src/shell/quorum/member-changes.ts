@@ -16,6 +16,7 @@ import { type FeatureLevels, requireLevel, unsupportedFeature } from '@fleetmq/m
 import { type ConfChangeType, type ConfStep, memberIds } from '@fleetmq/raft';
 import { type Clock, DomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
 import { type CatchUpRound, judgeLearner } from '../../domain/catch-up.ts';
+import { requireRecentRelease } from '../../domain/feature-levels.ts';
 import {
   type Addition,
   type Member,
@@ -210,6 +211,7 @@ export class MemberChanges implements Disposable {
     const joiner = await this.#options.askJoiner({ host, port }, signal);
     const { controllerId, diskId, clusterId, state } = joiner;
     const place = `${host}:${port}`;
+    requireRecentRelease(`controller ${controllerId} at ${place}`, joiner.features);
     const why = unsupportedFeature(this.#options.featuresInUse(), joiner.features);
     if (why !== undefined) {
       throw new DomainError('UNSUPPORTED_VERSION', `controller ${controllerId} at ${place} is too old: ${why}`);

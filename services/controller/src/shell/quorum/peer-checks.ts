@@ -40,10 +40,10 @@ export class PeerChecks {
     controllerId: number,
     controllerIds: readonly number[],
     signal: AbortSignal,
-  ): Promise<PeerCheck | 'unsupported' | undefined> {
+  ): Promise<PeerCheck | undefined> {
     if (controllerId === this.#options.controllerId) return await this.check(controllerIds, signal);
     const response = await this.#call(controllerId, controllerIds, 2 * callMs, signal);
-    return response && (response.peerCheck ?? 'unsupported');
+    return response?.peerCheck;
   }
 
   /** Another controller at the same address does not count as a response. */

@@ -36,7 +36,7 @@ const doubtMs = 10_000;
 export class LossJudge implements AsyncDisposable {
   readonly #options: LossJudgeOptions;
   readonly #task: SupervisedTask;
-  #reports = new Map<number, { readonly check: PeerCheck | 'unsupported'; readonly askedAtMs: number }>();
+  #reports = new Map<number, { readonly check: PeerCheck; readonly askedAtMs: number }>();
   #doubtSinceMs: number | undefined;
 
   constructor(options: LossJudgeOptions) {

@@ -144,9 +144,7 @@ function unreadNodes(gateway: Subject, reads: readonly Read[], known: readonly C
     .filter(({ node, response }) => response === undefined && !down.some(({ subject }) => subject === node.subject))
     .map(({ node: { subject }, error }): Finding => {
       const code = 'CONDITIONS_UNKNOWN';
-      return error === undefined
-        ? { code, subject, message: `${subject} is too old to report its conditions`, remedy: 'finish the upgrade' }
-        : { code, subject, message: `${gateway} could not read the conditions of ${subject}: ${error.code}` };
+      return { code, subject, message: `${gateway} could not read the conditions of ${subject}: ${error?.code}` };
     });
 }
 

@@ -21,7 +21,7 @@ export interface Node {
   readonly url: string;
 }
 
-/** A node before 0.5.0 has neither a response nor an error. */
+/** It has either a response or an error. */
 export interface Outcome<Response> {
   readonly node: Node;
   readonly response?: Response;
@@ -66,19 +66,18 @@ export function callNodes<Input extends DescMessage, Output extends DescMessage>
       };
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      return error.code === 'UNIMPLEMENTED' ? { node } : { node, error };
+      return { node, error };
     }
   });
 }
 
-/** Whether no controller said that it leads, and none was too old to say so. */
+/** Whether no controller said that it leads. */
 export function lacksLeader<Response>(
   outcomes: readonly Outcome<Response>[],
   leads: (response: Response) => boolean,
 ): boolean {
   return outcomes.every(
-    ({ node, response, error }) =>
-      node.role !== 'controller' || error !== undefined || (response !== undefined && !leads(response)),
+    ({ node, response }) => node.role !== 'controller' || response === undefined || !leads(response),
   );
 }
 

@@ -21,7 +21,7 @@ export interface ReporterOptions {
   readonly logger: Logger;
 }
 
-/** A node that did not respond, or is too old to report its time, has no offset. */
+/** A node that did not respond has no offset. */
 type TimedOutcome = Outcome<ReportConditionsResponse> & { readonly offset?: ClockOffset };
 
 const periodMs = 5_000;

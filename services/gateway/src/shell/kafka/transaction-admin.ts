@@ -124,7 +124,7 @@ export const describeProducers: Handler<DescribeProducersRequest, DescribeProduc
   await session.lookFor(targets.filter(({ topic, partition }) => rights.allows('READ', 'topic', topic, partition)));
   const results = await mapEntries(call, targets, async (target, bounds) => ({
     partitionIndex: target.partition,
-    ...(await attempt({ ...partitionErrors, UNIMPLEMENTED: 'UNSUPPORTED_VERSION' }, () => {
+    ...(await attempt(partitionErrors, () => {
       if (!isTopicName(target.topic)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'invalid topic name');
       rights.require('READ', 'topic', target.topic, target.partition);
       return producersOf(session, target, bounds);

@@ -24,7 +24,7 @@ import { type PublishDeps, publish } from './publish.ts';
 
 /** The headers of this many jobs are kept, at up to about 2 kB each. */
 const jobsMax = 4_096;
-/** The headers may be what exceeds a limit, or what differs from a first attempt that a gateway of 0.8.0 has stored. */
+/** The headers may be what exceeds a limit, or what differs from a first attempt that was stored without them. */
 const refusalsOfHeaders: readonly string[] = ['RECORD_TOO_LARGE', 'INVALID_REQUEST', 'DUPLICATE_REQUEST'];
 
 export class ChunkOwners {

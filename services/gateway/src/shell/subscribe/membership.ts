@@ -191,7 +191,6 @@ export class Membership {
     this.#progress.noteHeartbeat(answer, sentAtMs);
     this.#startOpened();
     const nextMs = durationFromProto(answer.heartbeatInterval, 'heartbeat_interval') ?? retryMs;
-    // A coordinator before 0.8.0 reports no timeout, and the member then has only its release delay.
     const timeoutMs = durationFromProto(answer.rebalanceTimeout, 'rebalance_timeout') ?? 0;
     const deadlineMs = this.#beatAtMs + timeoutMs - releaseMarginMs;
     this.#beatAtMs = sentAtMs;
