@@ -41,8 +41,8 @@ const ca = readFileSync(join(path, 'data/security/ca.crt'), 'utf8');
 const password = readFileSync(join(path, 'data/security/admin.password'), 'utf8').trimEnd();
 setDefaultCACertificates([ca]);
 const backend = stack.use(await connect({ url, tls: { ca }, auth: { username: 'admin', password } }));
-await backend.admin.createTopic('presence', { config: { 'backup.enable': 'false' } });
-await backend.admin.createTopic('members', { config: { 'cleanup.policy': 'compact' } });
+await backend.admin.topics.create('presence', { config: { 'backup.enable': 'false' } });
+await backend.admin.topics.create('members', { config: { 'cleanup.policy': 'compact' } });
 const members = await backend.table('members', { value: codec.json() });
 
 async function openRoom(subject: string, room: string): Promise<Presence<unknown>> {

@@ -42,14 +42,14 @@ export const backupCost: AppCase<Node> = {
         if (side === backedUp) await side.client.admin.backup.sync();
         const catchUpMs = performance.now() - endMs;
         const serverUs = await readCpu(count);
-        if (side === plain) await side.client.admin.deleteTopic(topic);
+        if (side === plain) await side.client.admin.topics.delete(topic);
         await settleDisk(context.folder);
         return { perSecond, serverUs, count, catchUpMs };
       };
       const [value, baseline] = await measurePair(round, measure(backedUp), measure(plain));
       const { count, catchUpMs } = value;
       const restored = await withServerCpu(restoring.node, count, () => restore(restoring.client, topic, count));
-      for (const { client } of [restoring, backedUp]) await client.admin.deleteTopic(topic);
+      for (const { client } of [restoring, backedUp]) await client.admin.topics.delete(topic);
       await settleDisk(context.folder);
       const unit = 'records/s';
       const details = { value: { catchUpMs }, baseline: {} };
@@ -79,7 +79,7 @@ async function startBackedUp(
 
 /** Creates the topic and writes to it. Returns the number of records, and their rate after the first round. */
 async function write(client: Client, topic: string, measuredMs: number) {
-  await client.admin.createTopic(topic, { partitions: 4 });
+  await client.admin.topics.create(topic, { partitions: 4 });
   const values = valuesOf({ ...plainWorkload, size });
   const fromMs = performance.now() + intervalMs;
   let [count, measured] = [0, 0];

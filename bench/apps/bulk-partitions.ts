@@ -13,7 +13,7 @@ export const bulkPartitions: AppCase = {
   async prepare({ target, scale }) {
     const { client } = target.fleet;
     const count = Math.ceil(300_000 * scale);
-    for (const partitions of [1, 1000]) await client.admin.createTopic(`bulk-${partitions}`, { partitions });
+    for (const partitions of [1, 1000]) await client.admin.topics.create(`bulk-${partitions}`, { partitions });
     const writeAndRead = async (topic: string): Promise<{ write: number; read: number; serverUs: number }> => {
       const ends = await client.admin.listOffsets(topic, 'latest');
       const assignment = ends.map(({ partition, offset }) => ({ topic, partition, from: offset }));

@@ -12,7 +12,7 @@ export const readPartitions: AppCase = {
     const { client, processes } = target.fleet;
     const count = 320_000;
     for (const partitions of [1, 100, 1000]) {
-      await client.admin.createTopic(`read-${partitions}`, { partitions });
+      await client.admin.topics.create(`read-${partitions}`, { partitions });
       await writeKeyed(client, `read-${partitions}`, count);
     }
     const read = (partitions: number): Promise<number> =>

@@ -45,7 +45,7 @@ export const schemaCost: AppCase<Node> = {
 /** Returns functions that write a slice of orders to the new topic, and resolve with their rate. */
 async function createTopic(node: Node, client: Client, topic: string, schema: SchemaSource, enforces: boolean) {
   const { admin } = client;
-  await admin.createTopic(topic, { partitions, config: { 'schema.enforce': String(enforces) } });
+  await admin.topics.create(topic, { partitions, config: { 'schema.enforce': String(enforces) } });
   await admin.schemas.set(topic, schema);
   if (enforces) {
     await using producer = client.producer();

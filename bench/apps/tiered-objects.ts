@@ -43,7 +43,7 @@ export const tieredObjects: AppCase<TieredTarget> = {
 type Start = Readonly<Record<'ms' | 'mb' | 'requests', number>>;
 
 async function fill({ fleet: { client }, offload }: TieredTarget, perPartition: number): Promise<void> {
-  await client.admin.createTopic(topic, { partitions });
+  await client.admin.topics.create(topic, { partitions });
   await using producer = client.producer({ compression: 'none' });
   const value = new Uint8Array(recordBytes);
   for (let index = 0; index < perPartition; index++)

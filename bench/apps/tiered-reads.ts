@@ -23,7 +23,7 @@ export const tieredReads: AppCase<TieredTarget> = {
     const { target, stack } = context;
     const reader = stack.use(await openClient(target));
     const [local, remote] = [await fill(context, 'local', 320), await fill(context, 'remote', 320)];
-    await target.fleet.client.admin.createTopic('live', { partitions: 1 });
+    await target.fleet.client.admin.topics.create('live', { partitions: 1 });
     await target.offload('remote');
     const broker = await target.restartWithDelay();
     await target.fleet.client.admin.backup.sync();

@@ -37,11 +37,11 @@ export const tracingCost: AppCase = {
     const compare = async (count: number, loads: Record<string, Load>): Promise<Comparison[]> => {
       const slice = async (side: Side): Promise<number[]> => {
         const topic = `traced-${++topics}`;
-        await side.client.admin.createTopic(topic, { partitions: 1 });
+        await side.client.admin.topics.create(topic, { partitions: 1 });
         await readBatches(side, topic, 0); // Waits until the partition has a leader.
         const rates: number[] = [];
         for (const load of Object.values(loads)) rates.push(await rateOf(count, () => load(side, topic, count)));
-        await side.client.admin.deleteTopic(topic);
+        await side.client.admin.topics.delete(topic);
         return rates;
       };
       const [values, baselines] = await alternate(app.scale, [

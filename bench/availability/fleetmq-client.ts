@@ -31,7 +31,7 @@ async function read(): Promise<void> {
 
 /** Writes and reads another topic as fast as possible, and prints a line per MiB. Deleting keeps the disk from filling. */
 async function flood(): Promise<void> {
-  await client.admin.createTopic('flood', { ...shape, config: { 'segment.bytes': String(16 << 20) } });
+  await client.admin.topics.create('flood', { ...shape, config: { 'segment.bytes': String(16 << 20) } });
   const records = valuesOf(plainWorkload).map((value) => ({ topic: 'flood', value }));
   const [producer, consumer] = [client.producer(), client.consumer({ topic: 'flood', from: 'earliest' })];
   const write = async (): Promise<never> => {
@@ -47,7 +47,7 @@ async function flood(): Promise<void> {
 
 const roles: Readonly<Record<string, () => Promise<unknown>>> = {
   async producer() {
-    await client.admin.createTopic(topic, shape);
+    await client.admin.topics.create(topic, shape);
     const producer = client.producer();
     await sendLines((line) => producer.send(topic, line, { key: line }));
   },

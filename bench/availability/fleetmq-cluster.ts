@@ -37,7 +37,7 @@ export async function startFleetmq({ folder, io, isRelayed }: ClusterOptions): P
     controllerLeader: async () =>
       (await admin.describeCluster()).controllers.find(({ leader }) => leader)?.controllerId ?? 0,
     async counts() {
-      const [cluster, { topic }] = [await admin.describeCluster(), await admin.describeTopic('events')];
+      const [cluster, { topic }] = [await admin.describeCluster(), await admin.topics.describe('events')];
       // Polling the metadata could miss a short fencing.
       const log = [1, 2, 3].map((id) => readFileSync(join(folder, 'logs', `controller-${id}.log`), 'utf8')).join('');
       return {

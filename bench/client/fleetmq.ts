@@ -18,7 +18,7 @@ export async function openFleetmq(spec: Extract<DriverSpec, { kind: 'fleetmq' }>
         await consumer.start();
       });
     },
-    deleteTopic: (topic) => viaGateway.admin.deleteTopic(topic),
+    deleteTopic: (topic) => viaGateway.admin.topics.delete(topic),
     produce: (job) => produce(mq, job),
     consume: (job, see) => consume(mq, job, see),
     publish: (topic, workload) => publish(mq, topic, workload),
@@ -42,7 +42,7 @@ async function createTopic(
   { partitions, replication }: Workload,
   config: Readonly<Record<string, string>>,
 ): Promise<void> {
-  await mq.admin.createTopic(topic, { partitions, replicationFactor: replication, config });
+  await mq.admin.topics.create(topic, { partitions, replicationFactor: replication, config });
 }
 
 /** Waits for a new topic. Brokers learn of it shortly after its creation, so another client may not see it at first. */

@@ -23,7 +23,7 @@ export const connections: AppCase<FleetTarget, Measurement> = {
   name: 'connections',
   method: 'Each of 1,000 connections repeats its fetch as soon as it has the response.',
   async prepare({ target: { fleet }, scale }) {
-    await fleet.client.admin.createTopic(topic, { partitions: 1 });
+    await fleet.client.admin.topics.create(topic, { partitions: 1 });
     const producer = fleet.client.producer();
     await Promise.all(Array.from({ length: backlogRecords }, () => producer.send(topic, randomBytes(1024))));
     const gateway = fleet.processes.member('gateway');

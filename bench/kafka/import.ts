@@ -87,7 +87,7 @@ async function measureImport(client: Client, url: string, address: string, { top
   await command.untilSuccess();
   const perSecond = (1_000 * records) / (performance.now() - startMs);
   assert.equal(sum(await endsOf(client, topic)), records);
-  await client.admin.deleteTopic(topic);
+  await client.admin.topics.delete(topic);
   return { perSecond, peakMb: command.peakMb };
 }
 
@@ -101,14 +101,14 @@ async function measureMirror(client: Client, mirrorMaker: MirrorMaker, backlog: 
     };
     return waitFor(what, probe, { timeoutMs: 180_000, intervalMs: 25 });
   };
-  await client.admin.createTopic(topic, { partitions });
+  await client.admin.topics.create(topic, { partitions });
   const stop = await mirrorMaker.copy(topic, partitions, compression);
   const early = await countOnce("MirrorMaker's first records", (ends) => ends.every((end) => end > 0));
   const startMs = performance.now();
   const copied = await countOnce("MirrorMaker's last records", (ends) => sum(ends) >= records);
   const elapsedMs = performance.now() - startMs;
   await stop();
-  await client.admin.deleteTopic(topic);
+  await client.admin.topics.delete(topic);
   assert.equal(copied, records);
   assert.ok(early < records, 'MirrorMaker finished before the clock started, so raise --scale');
   return (1_000 * (records - early)) / elapsedMs;

@@ -23,7 +23,7 @@ export const commitEach: AppCase<Target> = {
     const driver = target.entrances['gateway']?.drivers[0];
     if (driver?.kind !== 'fleetmq') throw new Error('the target has no gateway');
     const client = stack.use(await connect({ url: driver.gateway }));
-    for (const topic of [backlog, sends]) await client.admin.createTopic(topic);
+    for (const topic of [backlog, sends]) await client.admin.topics.create(topic);
     await writeKeyed(client, backlog, Math.ceil(backlogRecordsPerSecond * (warmUpSeconds * scale + 2 * sliceSeconds)));
     const producer = stack.use(client.producer());
     const value = valuesOf(appWorkload)[0] as Buffer;

@@ -44,7 +44,7 @@ async function createTopics({ url }: SingleNode, length: number): Promise<string
   const topics = Array.from({ length }, (_, index) => `topic-${index}`);
   const pending = topics.values();
   const create = async (): Promise<void> => {
-    for (const topic of pending) await client.admin.createTopic(topic, { partitions: 1 });
+    for (const topic of pending) await client.admin.topics.create(topic, { partitions: 1 });
   };
   await Promise.all(Array.from({ length: 25 }, create));
   return topics;

@@ -18,7 +18,7 @@ export const liveConsumer: AppCase<Target> = {
     if (driver?.kind !== 'fleetmq') throw new Error('the target has no gateway');
     const writer = stack.use(await connect({ url: driver.gateway }));
     const reader = stack.use(await connect({ url: driver.gateway }));
-    for (const topic of [watched, unwatched]) await writer.admin.createTopic(topic);
+    for (const topic of [watched, unwatched]) await writer.admin.topics.create(topic);
     const producer = stack.use(writer.producer());
     const records = stack.use(reader.consumer({ topic: watched, from: 'earliest' }))[Symbol.asyncIterator]();
     const value = valuesOf(appWorkload)[0] as Buffer;

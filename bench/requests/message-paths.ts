@@ -40,7 +40,7 @@ export async function fleetPaths(client: Client): Promise<Paths> {
     { topic: 'orders', group: 'billing' },
     { topic: 'chat', onlyKeys: ['room'] },
   ]) {
-    await client.admin.createTopic(options.topic, { partitions: 12 });
+    await client.admin.topics.create(options.topic, { partitions: 12 });
     const consumer = client.consumer({ ...options, from: 'earliest', value });
     await consumer.start();
     void (async () => {

@@ -38,7 +38,7 @@ function streamJob(topic: string, count: number) {
 
 /** Creates what the neighbors read and write. */
 export async function prepareNeighbors(client: Client, { redis, eventCount }: Servers): Promise<void> {
-  for (const topic of ['events', 'sink']) await client.admin.createTopic(topic, { partitions: 12 });
+  for (const topic of ['events', 'sink']) await client.admin.topics.create(topic, { partitions: 12 });
   await client.admin.queues.create('newsletter');
   await using producer = client.producer();
   for (let first = 0; first < eventCount; first += batchSize) await producer.sendBatch(recordsOf('events', first));

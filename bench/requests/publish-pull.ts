@@ -30,9 +30,9 @@ export const publishPull: AppCase<Node> = {
     return async () => {
       round++;
       const [published, produced] = [`published-${round}`, `produced-${round}`];
-      for (const topic of [published, produced]) await admin.createTopic(topic, { partitions: 1 });
+      for (const topic of [published, produced]) await admin.topics.create(topic, { partitions: 1 });
       const [value, baseline] = await measureRound(program, target, scale, published, produced);
-      for (const topic of [published, produced]) await admin.deleteTopic(topic);
+      for (const topic of [published, produced]) await admin.topics.delete(topic);
       const compare = (title: string, call: keyof Rates, atLeast: number): Comparison => ({
         title,
         unit: 'records/s',

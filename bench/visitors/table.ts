@@ -21,7 +21,7 @@ export async function measureTable(options: SuiteOptions): Promise<Rounds> {
   const keyCount = pages * keysPerWrite;
   await using server = await startSecuredServer(options, 'server');
   const { backend, node, url } = server;
-  await backend.admin.createTopic(topic, { partitions: partitionCount, config: { 'cleanup.policy': 'compact' } });
+  await backend.admin.topics.create(topic, { partitions: partitionCount, config: { 'cleanup.policy': 'compact' } });
   const producer = backend.producer({ compression: 'none' });
   for (let first = 0; first < keyCount; first += keysPerWrite) {
     const keys = Array.from({ length: keysPerWrite }, (_, index) => `key-${first + index}`);

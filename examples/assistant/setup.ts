@@ -15,7 +15,7 @@ const topics = {
   'assistant.accounts': { 'cleanup.policy': 'compact' },
   'assistant.sessions': expiringTable,
 };
-for (const [name, config] of Object.entries(topics)) await admin.createTopic(name, { config, ifNotExists: true });
+for (const [name, config] of Object.entries(topics)) await admin.topics.create(name, { config, ifNotExists: true });
 await admin.queues.create(questionsQueue, {
   streamTopic,
   attempts: 3,

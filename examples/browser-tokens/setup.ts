@@ -17,7 +17,7 @@ const topics = {
   'chat.accounts': table, // USER: a password hash
   'chat.sessions': { ...expiring, 'retention.ms': '30d' }, // a cookie's hash: USER
 };
-for (const [name, config] of Object.entries(topics)) await admin.createTopic(name, { config, ifNotExists: true });
+for (const [name, config] of Object.entries(topics)) await admin.topics.create(name, { config, ifNotExists: true });
 
 await admin.users.set('backend', backendPassword());
 const principal = 'User:backend';

@@ -49,7 +49,7 @@ function showStatus(state: 'live' | 'failed', message: string): void {
 try {
   const client = await connect({ url: GATEWAY_URL, protocol: 'grpc-web' });
   // A single partition gives every tab the same order.
-  await client.admin.createTopic(topic, { partitions: 1, ifNotExists: true });
+  await client.admin.topics.create(topic, { partitions: 1, ifNotExists: true });
   sendOnSubmit(client);
   showStatus('live', 'Live');
   const consumer = client.consumer({ topic, from: 'earliest', key: codec.string, value: codec.string });

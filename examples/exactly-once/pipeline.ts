@@ -5,7 +5,7 @@
 import { codec, connect } from '@fleetmq/client';
 
 await using client = await connect({ url: process.env.FLEETMQ_URL });
-await client.admin.createTopic('invoices', { ifNotExists: true });
+await client.admin.topics.create('invoices', { ifNotExists: true });
 
 // A restart with the same ID aborts the crashed process's transaction and takes over its partitions.
 const id = 'billing-1';

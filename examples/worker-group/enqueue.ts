@@ -3,7 +3,7 @@ import { codec, connect } from '@fleetmq/client';
 import type { Job } from './worker.ts';
 
 await using client = await connect({ url: process.env.FLEETMQ_URL });
-await client.admin.createTopic('resize-jobs', { partitions: 6, ifNotExists: true });
+await client.admin.topics.create('resize-jobs', { partitions: 6, ifNotExists: true });
 
 // Jobs with the same key go to the same partition, and are processed in order.
 const jobs = Array.from({ length: 20 }, (_, id) => ({

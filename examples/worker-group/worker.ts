@@ -14,8 +14,8 @@ async function resize({ photo, width }: Job): Promise<void> {
 }
 
 await using client = await connect({ url: process.env.FLEETMQ_URL });
-await client.admin.createTopic('resize-jobs', { partitions: 6, ifNotExists: true });
-await client.admin.createTopic('failed-jobs', { ifNotExists: true });
+await client.admin.topics.create('resize-jobs', { partitions: 6, ifNotExists: true });
+await client.admin.topics.create('failed-jobs', { ifNotExists: true });
 
 const consumer = client.consumer({
   group: 'resizers',

@@ -41,7 +41,7 @@ test('deleted, excess and expired records leave every replica', async () => {
   const { client } = fleet;
   await using producer = client.producer({ compression: 'none' });
   const bytesOf = async (topic: string): Promise<number> => {
-    const { topicId } = (await client.admin.describeTopic(topic)).topic;
+    const { topicId } = (await client.admin.topics.describe(topic)).topic;
     let bytes = 0;
     for (const log of [1, 2].map((id) => join(folder, `broker-${id}`, 'partitions', `${topicId}-0`))) {
       for (const name of await readdir(log)) if (name.endsWith('.log')) bytes += (await stat(join(log, name))).size;

@@ -70,7 +70,7 @@ describe('a single node with a backup', () => {
     assert.equal(ready.backup, backup[1]);
     ({ url } = ready);
     client = stack.use(await connect({ url }));
-    await client.admin.createTopic('orders');
+    await client.admin.topics.create('orders');
   });
   after(() => stack.disposeAsync());
 
@@ -91,11 +91,11 @@ describe('a single node with a backup', () => {
     const { state, plan } = JSON.parse((await run(url, `${line} --yes -o json`)).stdout);
     assert.deepEqual([state, plan.timeMs], ['done', Date.parse(earlier)]);
     assert.deepEqual(await valuesOf(client, 'then'), values.slice(0, 3));
-    assert.equal((await client.admin.describeTopic('then')).topic.config['retention.ms'], '-1');
+    assert.equal((await client.admin.topics.describe('then')).topic.config['retention.ms'], '-1');
   });
 
   test('a deleted topic is listed, completed and restored with its last record', async () => {
-    await client.admin.createTopic('notes');
+    await client.admin.topics.create('notes');
     await write('notes', ['last']);
     assert.match((await run(url, 'topic delete notes --dry-run')).stdout, /would delete .*can restore it for 7 d/);
     await run(url, 'topic delete notes --yes');

@@ -23,7 +23,7 @@ test('after a clock that was ahead is corrected, times are right, no record is o
   await fleet.broker(1).start();
   await write(client, 'orders', ['ahead']);
   await backup.sync();
-  await client.admin.deleteTopic('gone');
+  await client.admin.topics.delete('gone');
   await backup.sync();
   const notesAt = async (at: number) => (await backup.plan({ topic: 'orders', as: 'copy', at })).notes.join();
   ahead.mock.restore();
@@ -101,8 +101,8 @@ test('a restore has every record from before its time, although the clock jumped
   await add('before the deletion');
   await backup.sync();
   errorMs = 0;
-  await client.admin.deleteTopic('orders');
-  await client.admin.createTopic('orders');
+  await client.admin.topics.delete('orders');
+  await client.admin.topics.create('orders');
   await backup.sync();
   const [, advised] = /restore to (\S+Z)/.exec((await backup.plan({ topic: 'orders', as: 'copy' })).notes.join());
   await check('earlier-topic', Date.parse(advised), written);
@@ -113,7 +113,7 @@ test('a backup that is behind after a downtime raises a condition only if it doe
   await using fleet = await startBackedUp(store.path, { brokers: 2 });
   const { admin } = fleet.client;
   const isRaised = async () => (await admin.conditions()).some(({ code }) => code === 'BACKUP_FAILING');
-  await admin.createTopic('orders', { partitions: 2, replicationFactor: 1 });
+  await admin.topics.create('orders', { partitions: 2, replicationFactor: 1 });
   await admin.backup.sync();
   await fleet.broker(2).stop();
   await fleet.broker(1).stop();

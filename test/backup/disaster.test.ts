@@ -70,8 +70,8 @@ test('everything acknowledged before the backup time survives the loss of every 
   {
     await using old = await startTestFleet({ controllers: 1, brokers: 3, flags, inMemory: true });
     const { admin } = old.client;
-    for (const topic of ['input', 'left', 'right']) await admin.createTopic(topic, { partitions });
-    await admin.createTopic('latest', { config: { 'cleanup.policy': 'compact', 'segment.bytes': '4 KiB' } });
+    for (const topic of ['input', 'left', 'right']) await admin.topics.create(topic, { partitions });
+    await admin.topics.create('latest', { config: { 'cleanup.policy': 'compact', 'segment.bytes': '4 KiB' } });
     const client = await connect({ url: old.url });
     const load = new Load(client, { history, topic: 'input', partitions, name: 'order', rate: 100 });
     const ended = new AbortController();
@@ -93,7 +93,7 @@ test('everything acknowledged before the backup time survives the loss of every 
       await old.processes.restart('broker', id);
       const isInSync = async () => {
         const names = ['input', 'left', 'right', 'latest', '__groups', '__transactions'];
-        const topics = await Promise.all(names.map((name) => admin.describeTopic(name)));
+        const topics = await Promise.all(names.map((name) => admin.topics.describe(name)));
         return topics.every(({ topic }) => topic.partitions.every(({ inSyncReplicas }) => inSyncReplicas.length === 3));
       };
       await waitFor('all replicas', isInSync, { retryErrors: true });

@@ -12,7 +12,7 @@ test('an erased record leaves a cluster that is backed up, and the cluster that 
   {
     await using old = await startBackedUp(store.path, options);
     const { admin } = old.client;
-    await admin.createTopic('chat', { partitions: 1, config: { erasable: true, 'max.compaction.lag.ms': 200 } });
+    await admin.topics.create('chat', { partitions: 1, config: { erasable: true, 'max.compaction.lag.ms': 200 } });
     const producer = old.client.producer();
     await producer.send(['first', 'secret'].map((value) => ({ topic: 'chat', key: 'room', value })));
     await admin.backup.sync();

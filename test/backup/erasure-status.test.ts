@@ -120,7 +120,7 @@ test('what nothing removes has no date: an earlier backup, a kept log, unknown f
   rmSync(earlier, { recursive: true });
   assert.deepEqual(await undated(), []);
 
-  const { topicId } = (await admin.describeTopic('messages')).topic;
+  const { topicId } = (await admin.topics.describe('messages')).topic;
   mkdirSync(join(data.path, 'broker-1', 'kept', `${topicId}-0.1`), { recursive: true });
   writeFileSync(join(data.path, 'broker-1', 'partitions', `${topicId}-0`, 'segment.bak'), '');
   for (const path of objectsOf(store.path, 'metadata')) rmSync(path);

@@ -44,7 +44,7 @@ test('missing and truncated objects are reported with their offsets, and a parti
   ]);
   assert.ok(rangesOf((await backup.verify()).problems).some((range) => range.join() === ['orders', 0, ...lost].join()));
   await assert.rejects(backup.restore(plan.restoreId), { code: 'BACKUP_CORRUPT' });
-  assert.deepEqual(await fresh.client.admin.listTopics(), []);
+  assert.deepEqual(await fresh.client.admin.topics.list(), []);
 
   const { state, problems } = await backup.restore(plan.restoreId, { partial: true });
   assert.deepEqual(
@@ -114,7 +114,7 @@ test('after verification finds corruption, a cluster uploads the corrupt partiti
     for (const topic of ['orders', 'intact']) await write(old.client, topic, values);
     await admin.backup.sync();
     const chunksOf = async (topic: string) => {
-      const { topicId } = (await admin.describeTopic(topic)).topic;
+      const { topicId } = (await admin.topics.describe(topic)).topic;
       return objectsOf(store.path, 'chunks').filter((path) => path.includes(topicId));
     };
     const untouched = await chunksOf('intact');
@@ -151,7 +151,7 @@ test('while the store is down, writes succeed and retention waits', async () => 
   await write(client, 'orders', numbered(0, 20, 800));
   await assert.rejects(client.admin.backup.sync(), { code: 'BACKUP_STORE_FAILED' });
   // This shows that retention has run since.
-  await client.admin.alterTopicConfig('control', { set: { 'retention.bytes': '1' } });
+  await client.admin.topics.configure('control', { set: { 'retention.bytes': '1' } });
   await waitFor('retention of what was backed up', async () => (await startOf(client, 'control')) > 0);
   assert.equal(await startOf(client, 'orders'), 0);
 
@@ -177,9 +177,9 @@ test("a compacted topic's backup stays small, and a deleted topic's objects expi
   for (const [i, value] of numbered(0, 300, 500).entries())
     await producer.send({ topic: 'prices', key: `key-${i % 3}`, value });
   await client.admin.backup.sync();
-  const { topicId } = (await client.admin.describeTopic('gone')).topic;
+  const { topicId } = (await client.admin.topics.describe('gone')).topic;
   assert.ok(objectsOf(store.path, 'chunks').some((path) => path.includes(topicId)));
-  await client.admin.deleteTopic('gone');
+  await client.admin.topics.delete('gone');
 
   const isSmall = () => {
     const chunks = objectsOf(store.path, 'chunks');

@@ -25,7 +25,7 @@ test("after a drill in the same store, nobody gets the drill's data by default",
   assert.deepEqual(drill.origin, { clusterId: plan.clusterId, timeMs: plan.timeMs });
 
   const at = await admin.backup.sync();
-  await admin.deleteTopic('orders');
+  await admin.topics.delete('orders');
   await assert.rejects(admin.backup.plan(), /several clusters.*this cluster, production.*staging.*restored from/);
   await restore(production.client, { at });
   assert.deepEqual(await valuesOf(production.client, 'orders'), ['real']);
@@ -57,7 +57,7 @@ test('a drill writes nothing to backup.restore-url, and its plan survives a fail
 
 for (const [what, change, problem] of [
   ['records', (client) => write(client, 'orders', ['newer']), /records of orders-0 before offset 2/],
-  ['a topic', ({ admin }) => admin.createTopic('newer'), /these brokers have never had/],
+  ['a topic', ({ admin }) => admin.topics.create('newer'), /these brokers have never had/],
   ['the deletion of a user', ({ admin }) => admin.users.delete('leaver'), /these brokers have never had/],
 ]) {
   test(`an older disk that lacks ${what} does not back up until it is told to`, async () => {
@@ -82,8 +82,8 @@ for (const [what, change, problem] of [
     // Its offsets and its metadata version overtake those of the backup.
     await write(older.client, 'orders', ['other', 'other']);
     for (let index = 0; index < 10; index++) {
-      await admin.alterTopicConfig('orders', { set: { 'retention.ms': '-1' } });
-      await admin.alterTopicConfig('orders', { remove: ['retention.ms'] });
+      await admin.topics.configure('orders', { set: { 'retention.ms': '-1' } });
+      await admin.topics.configure('orders', { remove: ['retention.ms'] });
     }
     await older.broker(1).stop();
     await older.broker(1).start();

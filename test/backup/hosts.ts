@@ -27,7 +27,7 @@ export function hosts(t, ...shared) {
     const server = spawn(...args);
     const client = await connect({ url: (await server.ready()).url });
     stack.defer(() => client.close({ timeoutMs: 0 }).catch(() => undefined));
-    await client.admin.createTopic('orders', { partitions: 1, ifNotExists: true });
+    await client.admin.topics.create('orders', { partitions: 1, ifNotExists: true });
     return { ...server, client };
   };
   return { path, store, spawn, start };

@@ -66,7 +66,7 @@ test('the record of an earlier attempt does not open topics that lack records', 
   const { restoreId } = (await restore(fresh.client)).plan;
   const path = fileOf(folder, '*.record');
   const [earlier, intact] = [readFileSync(path), readFileSync(chunk)];
-  await admin.deleteTopic('orders');
+  await admin.topics.delete('orders');
   await waitFor('a second attempt to be possible', async () => {
     rmSync(path, { force: true });
     return (await admin.backup.progress(restoreId)).state === 'inactive';

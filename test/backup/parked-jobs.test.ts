@@ -54,7 +54,7 @@ test('the jobs that finish after a dead and a delayed one leave the disks, and t
   const restoresLittle = async () => {
     await client.admin.backup.sync();
     await restore(client, { topic: 'q', as: `copy${++copies}` });
-    return logBytes(disks.path, (await client.admin.describeTopic(`copy${copies}`)).topic.topicId) < 2 * mebibyte;
+    return logBytes(disks.path, (await client.admin.topics.describe(`copy${copies}`)).topic.topicId) < 2 * mebibyte;
   };
   while (!(await restoresLittle())) assert.ok(copies < 5, 'the backup still has the finished jobs');
   for (const name of ['q', `copy${copies}`]) {

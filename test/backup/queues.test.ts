@@ -120,7 +120,7 @@ test('streamed answers and spilled job IDs are restored', async () => {
   {
     await using old = await startBackedUp(store.path, options);
     const { client } = old;
-    await client.admin.createTopic('chunks');
+    await client.admin.topics.create('chunks');
     await client.admin.queues.create('answers', { streamTopic: 'chunks', keepResultsMs: 86_400_000 });
     await client.admin.queues.create('orders');
     await using _answers = client.queue('answers').work((job) => job.write('hello'));

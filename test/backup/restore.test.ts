@@ -23,8 +23,8 @@ test('a secured single node is restored into a cluster, with records, settings, 
     await using _ = old;
     const { client } = old;
     await client.admin.clusterConfig.alter({ set: { 'retention.ms': '30d' } });
-    await client.admin.createTopic('orders', { partitions: 3, config: { 'max.message.bytes': '2 MiB' } });
-    await client.admin.createTopic('empty', { partitions: 2 });
+    await client.admin.topics.create('orders', { partitions: 3, config: { 'max.message.bytes': '2 MiB' } });
+    await client.admin.topics.create('empty', { partitions: 2 });
     await client.admin.users.set('billing', 'a long enough password');
     await client.admin.acls.create({
       principal: 'User:billing',
@@ -65,13 +65,13 @@ test('a secured single node is restored into a cluster, with records, settings, 
     ],
   );
   assert.deepEqual([plan.groupCount, plan.userCount, plan.aclCount, plan.quotaCount, plan.problems], [1, 1, 2, 1, []]);
-  assert.deepEqual(await admin.listTopics(), []);
+  assert.deepEqual(await admin.topics.list(), []);
   assert.equal((await admin.backup.restore(plan.restoreId)).state, 'done');
 
   assert.deepEqual(await readAll(fresh.client, 'orders'), orders);
   assert.deepEqual(await offsetsOf(fresh.client, 'billing'), { 'orders-0': 20, 'orders-1': 20 });
   const settings = Object.fromEntries(
-    (await admin.describeTopic('orders')).config.map(({ name, value }) => [name, value]),
+    (await admin.topics.describe('orders')).config.map(({ name, value }) => [name, value]),
   );
   assert.deepEqual(
     [settings['max.message.bytes'], settings['retention.ms']],
@@ -102,7 +102,7 @@ test("a deleted topic is restored with its group's offsets, and a producer that 
   await client.admin.groups.reset('billing', 'latest', { partitions: [{ topic: 'orders', partition: 0 }] });
   await client.admin.backup.sync();
   await assert.rejects(client.admin.backup.plan({ topic: 'orders' }), { code: 'TOPIC_ALREADY_EXISTS' });
-  await client.admin.deleteTopic('orders');
+  await client.admin.topics.delete('orders');
   await client.admin.backup.sync();
   const [{ topics }] = await client.admin.backup.list();
   assert.deepEqual(
@@ -130,7 +130,7 @@ test('a topic is restored to a time between two rounds, before its records were 
   const at = (await readAll(client, 'orders')).at(-1).timestampMs + 500;
   clock.advance(1_000);
   await write(client, 'orders', numbered(5, 9));
-  await client.admin.alterTopicConfig('orders', { set: { 'retention.ms': '-1' } });
+  await client.admin.topics.configure('orders', { set: { 'retention.ms': '-1' } });
   await client.admin.backup.sync();
   await client.admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 8 }]);
   await client.admin.backup.sync();

@@ -73,7 +73,7 @@ test('a server refuses writes without its store, and after it was replaced while
   renameSync(store, `${store}.away`);
   await waitFor('the lease to end', () => old.stderr().includes('stopped accepting writes'), patience);
   await assert.rejects(send('refused'));
-  await assert.rejects(old.client.admin.createTopic('refused', { timeoutMs: 3_000 }), /backup.lease-ms/);
+  await assert.rejects(old.client.admin.topics.create('refused', { timeoutMs: 3_000 }), /backup.lease-ms/);
   assert.deepEqual(await valuesOf(old.client, 'orders'), []);
   renameSync(`${store}.away`, store);
   await write(old.client, 'orders', ['accepted']);
@@ -115,7 +115,7 @@ test('a restore by hand is a drill until it restarts with the setting, and repla
   await first.stop();
   const goBack = async (disk, ...flags) => {
     const { client, stop } = await start(disk, withoutSetting, ...flags);
-    await client.admin.deleteTopic('orders');
+    await client.admin.topics.delete('orders');
     await restore(client, { clusterId, at });
     await stop();
   };
@@ -169,7 +169,7 @@ test('a tiered topic comes back, even if a server dies during its copy, and outl
   const { store, start } = hosts(t, '--backup.retention-ms=2s');
   const values = numbered(0, 100, 60_000);
   const first = await start('first', startEmpty);
-  await first.client.admin.alterTopicConfig('orders', { set: { ...tiered, 'local.retention.ms': '1' } });
+  await first.client.admin.topics.configure('orders', { set: { ...tiered, 'local.retention.ms': '1' } });
   await write(first.client, 'orders', values);
   await untilOffloaded(first.client, 'orders');
   await first.stop('SIGTERM');

@@ -74,7 +74,7 @@ test('a broker that does not coordinate has its last records uploaded too', asyn
   using store = storeDirectory();
   await using fleet = await startBackedUp(store.path, { brokers: 2, broker: hourly });
   const { admin } = fleet.client;
-  await admin.createTopic('orders', { partitions: 2, replicationFactor: 1 });
+  await admin.topics.create('orders', { partitions: 2, replicationFactor: 1 });
   await admin.backup.sync();
   await fleet.client.producer().send([0, 1].map((partition) => ({ topic: 'orders', partition, value: 'a' })));
   await fleet.broker(2).stop();
@@ -88,7 +88,7 @@ for (const isRepaired of [true, false]) {
     const flags = [`--backup.url=${pathToFileURL(store)}`, '--backup.interval-ms=1h', '--listen.client.port=0'];
     await using server = fleetmq(['server', `--data.folder=${directory.path}/data`, ...flags]);
     await using client = await connect({ url: (await server.ready()).url });
-    await client.admin.createTopic('orders');
+    await client.admin.topics.create('orders');
     await client.admin.backup.sync();
     const tails = join(dirname(objectsOf(store, 'points')[0]), '../tails');
     writeFileSync(tails, 'not a directory');

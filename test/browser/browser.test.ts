@@ -107,7 +107,7 @@ describe('a web app in Chromium', needsChromium, () => {
     test(`loads a File once over ${protocol}`, async () => {
       const tab = await openTab(protocol, clientSite.url);
       const topic = `load-${protocol}`;
-      await fleet.client.admin.createTopic(topic);
+      await fleet.client.admin.topics.create(topic);
       const text = `id;name\n${'1;Zoë\n'.repeat(50_000)}`;
       assert.deepEqual(await tab.evaluate((args) => window.loadTwice(...args), [topic, text]), [50_000, 0]);
       await tab.close();

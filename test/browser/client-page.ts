@@ -7,7 +7,7 @@ const protocol = query.get('protocol') === 'grpc-web' ? 'grpc-web' : 'connect';
 /** Makes a topic, produces `count` records, reads all of them back; what came, in order per partition. */
 async function roundTrip(topic: string, count: number): Promise<{ produced: number; values: string[] }> {
   await using mq = await connect({ url: query.get('gateway') ?? '', protocol });
-  await mq.admin.createTopic(topic, { partitions: 2, replicationFactor: 1 });
+  await mq.admin.topics.create(topic, { partitions: 2, replicationFactor: 1 });
   await using producer = mq.producer();
   const receipts = await producer.send(
     Array.from({ length: count }, (_, i) => ({ topic, key: `key-${i}`, value: `value ${i}` })),
@@ -22,7 +22,7 @@ async function roundTrip(topic: string, count: number): Promise<{ produced: numb
 /** Makes a topic and reads it as a member of a group until the page ends. Resolves when the member has its partitions. */
 async function join(topic: string, group: string): Promise<void> {
   const mq = await connect({ url: query.get('gateway') ?? '', protocol });
-  await mq.admin.createTopic(topic, { partitions: 2, replicationFactor: 1 });
+  await mq.admin.topics.create(topic, { partitions: 2, replicationFactor: 1 });
   const consumer = mq.consumer({ group, topic });
   const joined = new Promise<void>((resolve) => {
     consumer.on('rebalance', () => resolve());
@@ -74,7 +74,7 @@ async function awaitResults(name: string, count: number): Promise<unknown[]> {
 /** Increments one counter from two tables at once, and returns its value and the changes that the first table saw. */
 async function raceCounter(topic: string, rounds: number): Promise<{ count: unknown; seen: unknown[] }> {
   await using mq = await connect({ url: query.get('gateway') ?? '', protocol });
-  await mq.admin.createTopic(topic, { config: { 'cleanup.policy': 'compact' } });
+  await mq.admin.topics.create(topic, { config: { 'cleanup.policy': 'compact' } });
   const open = () => mq.table(topic, { value: codec.json<number>() });
   const [first, second] = [await open(), await open()];
   const seen: unknown[] = [];

@@ -38,7 +38,7 @@ test('the first download has at most 147.5 KB gzipped', () => {
 test('consumers need nothing more, and other calls fetch their code or say why not', needsChromium, async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
   await using writer = await connect({ url: fleet.url });
-  await writer.admin.createTopic('t', { partitions: 1 });
+  await writer.admin.topics.create('t', { partitions: 1 });
   for (const compression of ['none', 'lz4', 'snappy', 'zstd']) {
     await writer.producer({ compression }).send('t', 'v'.repeat(1000));
   }
@@ -62,7 +62,7 @@ test('consumers need nothing more, and other calls fetch their code or say why n
   }
   assert.deepEqual(requested, firstFiles);
   await assert.rejects(
-    run('await client.admin.listTopics({ timeoutMs: 5000 })'),
+    run('await client.admin.topics.list({ timeoutMs: 5000 })'),
     /cannot load the client's admin code .*reload the page/,
   );
 
@@ -71,7 +71,7 @@ test('consumers need nothing more, and other calls fetch their code or say why n
   await tab.reload();
   const results = await run(`
     await client.admin.queues.create('q', { keepResultsMs: 60_000 });
-    await client.admin.createTopic('c', { config: { 'cleanup.policy': 'compact' } });
+    await client.admin.topics.create('c', { config: { 'cleanup.policy': 'compact' } });
     const queue = client.queue('q');
     queue.work(() => 'done');
     const table = await client.table('c', { value: codec.json() });

@@ -35,7 +35,7 @@ describe('pages that stay live', needsChromium, () => {
   });
 
   async function createTopics(name) {
-    await fleet.client.admin.createTopic(name, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
+    await fleet.client.admin.topics.create(name, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
     await fleet.client.admin.queues.create(`${name}-jobs`, { keepResultsMs: 600_000 });
   }
 

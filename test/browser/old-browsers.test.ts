@@ -103,9 +103,9 @@ test('every feature works without them', needsChromium, async (t) => {
   const results = await tab.evaluate(`(async () => {
     const client = await connect({ url: '${fleet.url}' });
     const count = async (source) => { let n = 0; for await (const _ of source) n++; return n; };
-    await client.admin.createTopic('t', { partitions: 2 });
-    await client.admin.createTopic('c', { config: { 'cleanup.policy': 'compact' } });
-    await client.admin.createTopic('p');
+    await client.admin.topics.create('t', { partitions: 2 });
+    await client.admin.topics.create('c', { config: { 'cleanup.policy': 'compact' } });
+    await client.admin.topics.create('p');
     await client.admin.queues.create('q', { keepResultsMs: 60_000 });
     const table = await client.table('c', { value: codec.json() });
     await table.update('k', () => 7);
@@ -137,7 +137,7 @@ test('every feature works without them', needsChromium, async (t) => {
 test('every feature of the small client works without them', needsChromium, async (t) => {
   const { fleet, tab } = await openOldTab(t, './small-page.ts');
   const { admin } = fleet.client;
-  for (const name of ['t', 'p', 'chunks']) await admin.createTopic(name);
+  for (const name of ['t', 'p', 'chunks']) await admin.topics.create(name);
   await admin.queues.create('q', { streamTopic: 'chunks', keepResultsMs: 600_000 });
   await using _worker = fleet.client.queue('q').work((job) => job.write('é😀').then(() => 'done'));
   const results = await tab.evaluate(`(async () => {

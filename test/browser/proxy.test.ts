@@ -35,8 +35,8 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
 
   const tables = ['a', 'b', 'c'];
   const rooms = Array.from({ length: 300 }, (_, index) => `room/${index}`);
-  await backend.admin.createTopic('chat', { partitions: 3 });
-  for (const name of tables) await backend.admin.createTopic(name, { config: { 'cleanup.policy': 'compact' } });
+  await backend.admin.topics.create('chat', { partitions: 3 });
+  for (const name of tables) await backend.admin.topics.create(name, { config: { 'cleanup.policy': 'compact' } });
   const say = (value) => backend.producer().send(rooms.map((key) => ({ topic: 'chat', key, value })));
   await say('old');
   const scope = [

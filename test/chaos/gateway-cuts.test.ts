@@ -53,7 +53,7 @@ async function startCluster() {
 /** Each prepares a use of the client, and returns a function that completes its next round. */
 const uses: Record<string, (client: Client, name: string, other: Client) => Promise<(round: number) => unknown>> = {
   async producer(client, name, other) {
-    await other.admin.createTopic(name, { partitions: 1 });
+    await other.admin.topics.create(name, { partitions: 1 });
     const producer = client.producer();
     return async (round) => {
       // The large records need separate calls, and the small ones share a stream.
@@ -66,11 +66,11 @@ const uses: Record<string, (client: Client, name: string, other: Client) => Prom
     };
   },
   async append(client, name, other) {
-    await other.admin.createTopic(name, { partitions: 1 });
+    await other.admin.topics.create(name, { partitions: 1 });
     return (round) => client.append(name, 0, [{ value: 'v' }], { expectedOffset: round });
   },
   async transaction(client, name, other) {
-    await other.admin.createTopic(name, { partitions: 1 });
+    await other.admin.topics.create(name, { partitions: 1 });
     const producer = client.transactionalProducer({ transactionalId: name });
     return () => producer.transaction((transaction) => transaction.send(name, 'v'));
   },
@@ -84,7 +84,7 @@ const uses: Record<string, (client: Client, name: string, other: Client) => Prom
     return async () => assert.equal(await queue.result(await queue.add('job'), { timeoutMs }), 'done');
   },
   async table(client, name, other) {
-    await other.admin.createTopic(name, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
+    await other.admin.topics.create(name, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
     const table = await client.table(name, { value: codec.json() });
     const producer = other.producer();
     return async (round) => {
@@ -95,7 +95,7 @@ const uses: Record<string, (client: Client, name: string, other: Client) => Prom
 };
 
 async function reads(other: Client, name: string, open: () => AsyncIterable<{ offset: number }>) {
-  await other.admin.createTopic(name, { partitions: 1 });
+  await other.admin.topics.create(name, { partitions: 1 });
   const [producer, records] = [other.producer(), open()[Symbol.asyncIterator]()];
   const seen = new Set<number>();
   return async () => {
@@ -142,7 +142,7 @@ test('an active client leaves a gateway that has lost the controllers', { skip }
   const next = await uses.consumer(client, 'known', other);
   await next(0);
   await network.inject('cut', { cuts: cutBetween(['g1'], ['c1']) });
-  await other.admin.createTopic('new');
+  await other.admin.topics.create('new');
   // The first gateway reports the topic as missing, which is not retried.
   const producer = client.producer();
   await waitFor('the new topic to be found', () => producer.send('new', 'v').catch(() => undefined));

@@ -27,7 +27,7 @@ type Case = (client: Client, topic: string) => Promise<() => Promise<() => Promi
 let fleet: TestFleet;
 
 async function fill(client: Client, topic: string, options = {}, layout = assignments) {
-  await fleet.client.admin.createTopic(topic, { assignments: layout, config: { 'min.insync.replicas': '1' } });
+  await fleet.client.admin.topics.create(topic, { assignments: layout, config: { 'min.insync.replicas': '1' } });
   const producer = client.producer({ ...patient, ...options });
   await waitFor('the topic', () => producer.send(all.map((partition) => ({ topic, partition, value: 'old' }))), {
     retryErrors: true,
@@ -173,7 +173,7 @@ const cases: Record<string, Case> = {
     };
   },
   async 'an open table'(client, topic) {
-    await fleet.client.admin.createTopic(topic, { assignments, config: { 'cleanup.policy': 'compact' } });
+    await fleet.client.admin.topics.create(topic, { assignments, config: { 'cleanup.policy': 'compact' } });
     const table = await waitFor('the table', () => client.table(topic, { value: codec.json() }), { retryErrors: true });
     const increment = (partition: number) => table.update(keyOf(partition), (n = 0) => n + 1, { timeoutMs: neverMs });
     return async () => {
@@ -211,7 +211,7 @@ before(async () => {
   // This puts the coordinators on broker 1.
   await faults.offline.begin();
   await fleet.client.admin.queues.create('first-queue', { assignments: [[1]] });
-  await fleet.client.admin.createTopic('first', { assignments: [[1]] });
+  await fleet.client.admin.topics.create('first', { assignments: [[1]] });
   await using member = fleet.client.consumer({ topic: 'first', group: 'first' });
   await member.start();
   await faults.offline.repair();

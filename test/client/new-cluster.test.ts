@@ -49,7 +49,7 @@ test('producers and groups continue in a re-created cluster, and no record is mi
   const old = await startFleet(options);
   door.leadTo(old.url);
   // Versions of the old cluster are far ahead of those of the new one.
-  for (let n = 0; n < 30; n++) await old.client.admin.createTopic(`t${n}`);
+  for (let n = 0; n < 30; n++) await old.client.admin.topics.create(`t${n}`);
   await using client = await connect({ url: door.url });
   await using producer = client.producer();
   for (let n = 0; n < 2; n++) await producer.send('orders', `old ${n}`);

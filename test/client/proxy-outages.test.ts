@@ -68,8 +68,8 @@ function describeTransport(name, open) {
 
     test('every feature outlasts an outage, and the feeds share a stream afterwards', async () => {
       const [topic, ledger, rows, jobs] = ['events', 'ledger', 'rows', 'jobs'].map((kind) => `${name}-${kind}`);
-      for (const each of [topic, ledger]) await admin.createTopic(each, { partitions: 1 });
-      await admin.createTopic(rows, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
+      for (const each of [topic, ledger]) await admin.topics.create(each, { partitions: 1 });
+      await admin.topics.create(rows, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
       await admin.queues.create(jobs, { partitions: 1, keepResultsMs: 600_000 });
       using proxy = await startProxy(fleet);
       await using client = await open({ url: proxy.url, auth: login, timeoutMs: 120_000 });
@@ -128,7 +128,7 @@ function describeTransport(name, open) {
       using proxy = await startProxy(fleet);
       await using client = await open({ url: proxy.url, auth });
       proxy.respond = () => notFound;
-      await assert.rejects(client.admin.createTopic('refused', { timeoutMs: 1000 }), {
+      await assert.rejects(client.admin.topics.create('refused', { timeoutMs: 1000 }), {
         retriable: true,
         outcomeUnknown: true,
       });
@@ -146,7 +146,7 @@ function describeTransport(name, open) {
     for (const status of name === 'node' ? [] : [403, 404]) {
       test(`feeds have streams of their own if the proxy blocks only OpenFeeds, with ${status}`, async () => {
         const topic = `${name}-${status}`;
-        await admin.createTopic(topic, { partitions: 1 });
+        await admin.topics.create(topic, { partitions: 1 });
         using proxy = await startProxy(fleet);
         proxy.respond = (method) => (method === 'OpenFeeds' ? { status } : undefined);
         await using client = await open({ url: proxy.url, auth });

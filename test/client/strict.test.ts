@@ -64,7 +64,7 @@ for (const [platform, open] of Object.entries({ node: connect, web: connectWeb }
       () => openTelemetry(own),
       () => new RetryLaterError('later', { delayMs: 1, ...own }),
       () => new PostponeError('later', { delayMs: 1, holdQueue: true, ...own }),
-      () => admin.createTopic('n', own),
+      () => admin.topics.create('n', own),
       () => admin.groups.list(own),
       () => admin.groups.describe('g', own),
       () => admin.acls.create({ ...acl, ...own }),
@@ -89,7 +89,7 @@ test('a client accepts its own results', async () => {
   await using client = await connect({ url });
   const { admin } = client;
   const producer = client.producer();
-  await admin.createTopic('t', { ifNotExists: true, partitions: 1 });
+  await admin.topics.create('t', { ifNotExists: true, partitions: 1 });
   await producer.send('t', 'v', { key: undefined, timeoutMs: 30_000 });
   const range = { topic: 't', from: 'earliest', until: 'end' };
   for (const source of [client.consumer(range), client.query(range)]) {

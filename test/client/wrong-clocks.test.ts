@@ -58,7 +58,7 @@ before(async () => {
   server = fleetmq(['server', ...flags], { NODE_OPTIONS: `--import=${pathToFileURL(preload)}` });
   ready = await server.ready();
   observer = await connect({ url: ready.url });
-  await observer.admin.createTopic('probe');
+  await observer.admin.topics.create('probe');
 });
 
 afterEach(() => mock.restoreAll());
@@ -73,7 +73,7 @@ after(async () => {
 /** Returns a client that has already compared its clock for a new topic. */
 async function clientWithTopic() {
   const topic = `topic-${topics++}`;
-  await observer.admin.createTopic(topic, { partitions: 1, config: { 'retention.ms': '6h' } });
+  await observer.admin.topics.create(topic, { partitions: 1, config: { 'retention.ms': '6h' } });
   const client = await connect({ url: ready.url });
   const producer = client.producer();
   await producer.send(topic, 'first');

@@ -67,9 +67,9 @@ export async function checkWayBack(
   };
 
   // Kafka would recompress the records with LZ4, which KafkaJS cannot read.
-  await client.admin.alterTopicConfig(topic, { remove: ['compression.type'] });
-  await client.admin.createTopic('profiles', { config: { ...refused, 'cleanup.policy': 'compact,delete' } });
-  await client.admin.createTopic('emails', { config: { 'cleanup.policy': 'queue', 'queue.attempts': '5' } });
+  await client.admin.topics.configure(topic, { remove: ['compression.type'] });
+  await client.admin.topics.create('profiles', { config: { ...refused, 'cleanup.policy': 'compact,delete' } });
+  await client.admin.topics.create('emails', { config: { 'cleanup.policy': 'queue', 'queue.attempts': '5' } });
   for (const ending of ['abort', 'commit'] as const) {
     const transaction = await producer.transaction();
     await transaction.send({ topic, messages: partitions.map((partition) => ({ partition, value: ending })) });
@@ -100,7 +100,7 @@ export async function checkWayBack(
       assert.notEqual(settings['message.timestamp.before.max.ms'], refused['message.timestamp.before.max.ms']);
       const [, list] = /^config\.properties\.exclude = (.*)/m.exec(properties.replaceAll(/\\\n/g, ''));
       const excluded = new RegExp(`^(${list.split(/,\s*/).join('|')})$`);
-      const described = await Promise.all(['profiles', 'emails'].map((name) => client.admin.describeTopic(name)));
+      const described = await Promise.all(['profiles', 'emails'].map((name) => client.admin.topics.describe(name)));
       const names = described.flatMap(({ config }) => config.map(({ name }) => name));
       const unknown = names.filter((name) => !(name in settings) && !excluded.test(name));
       assert.deepEqual(unknown, []);

@@ -64,11 +64,11 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.submit('Create', 'needs a unit');
     await tab.fill({ Retention: '2d' });
     await tab.submit('Create', 'No records yet');
-    assert.deepEqual((await client.admin.describeTopic('orders')).topic.config, { 'retention.ms': '172800000' });
+    assert.deepEqual((await client.admin.topics.describe('orders')).topic.config, { 'retention.ms': '172800000' });
   });
 
   test('produces a record, and shows markup as text and 64-bit numbers digit for digit', async () => {
-    await client.admin.createTopic('notes');
+    await client.admin.topics.create('notes');
     await tab.go('topics/notes');
     await tab.click('Produce');
     await tab.fill({ Value: wideJson, Key: '=1+1', Headers: 'trace=a=b' });
@@ -190,7 +190,7 @@ describe('the console of an open cluster', needsChromium, () => {
   });
 
   test('imports a file once, however often it is chosen', async () => {
-    await client.admin.createTopic('shops');
+    await client.admin.topics.create('shops');
     await tab.go('topics/shops');
     for (const outcome of ['Imported 2 records.', 'An earlier import of this file stored 2 records.']) {
       await tab.click('Import');
@@ -201,7 +201,7 @@ describe('the console of an open cluster', needsChromium, () => {
   });
 
   test('an import that fails reports the records that it has stored', async () => {
-    await client.admin.createTopic('partial');
+    await client.admin.topics.create('partial');
     await tab.go('topics/partial');
     await tab.click('Import');
     await tab.chooseFile('partial.ndjson', `${'{"n":1}\n'.repeat(5_000)}{broken\n`);
@@ -210,7 +210,7 @@ describe('the console of an open cluster', needsChromium, () => {
     assert.equal((await read('partial')).length, 5_000);
     await tab.click('Cancel');
     await tab.go('topics/shops');
-    await client.admin.deleteTopic('partial');
+    await client.admin.topics.delete('partial');
   });
 
   test('adds partitions, changes a setting, and deletes a topic only after its name is typed', async () => {
@@ -246,13 +246,13 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.sees('No consumer groups yet');
     const many = Array.from({ length: 80 }, (_, index) => `many.${index + 10}`);
     const created = [...many, 'kinds.jobs', 'kinds.log', 'kinds.rows'];
-    t.after(() => Promise.all(created.map((name) => admin.deleteTopic(name))));
+    t.after(() => Promise.all(created.map((name) => admin.topics.delete(name))));
     await admin.queues.create('kinds.jobs');
-    await admin.createTopic('kinds.log', { partitions: 3 });
-    await admin.createTopic('kinds.rows', { config: { 'cleanup.policy': 'compact' } });
+    await admin.topics.create('kinds.log', { partitions: 3 });
+    await admin.topics.create('kinds.rows', { config: { 'cleanup.policy': 'compact' } });
     await Promise.all(['a', 'b', 'c'].map((key) => producer.send('kinds.log', 'text', { key })));
     await producer.send('kinds.rows', 'text', { key: 'a' });
-    await Promise.all(many.map((name) => admin.createTopic(name, { replicationFactor: 1 })));
+    await Promise.all(many.map((name) => admin.topics.create(name, { replicationFactor: 1 })));
     const described = new Set();
     const onRequest = (request) => {
       if (request.url().endsWith('/DescribeTopic')) described.add(/many\.\d+/.exec(request.postData())?.[0]);
@@ -317,7 +317,7 @@ describe('the console of an open cluster', needsChromium, () => {
   test('the overview shows throughput, events and a reassignment', async () => {
     await tab.click('Overview', 'link');
     await tab.sees('No events yet');
-    await client.admin.createTopic('moving', { assignments: [[1]] });
+    await client.admin.topics.create('moving', { assignments: [[1]] });
     await tab.sees('Topic moving was created');
     await tab.page.getByRole('figure', { name: 'Records per second' }).locator('canvas').waitFor();
     for (let batch = 0; batch < 4; batch++) await producer.send('moving', new Uint8Array(900_000));
@@ -345,7 +345,7 @@ describe('the console of an open cluster', needsChromium, () => {
 
   test('the overview names a lost broker', async () => {
     await tab.go('overview');
-    await client.admin.createTopic('spread', { partitions: 2, replicationFactor: 1 });
+    await client.admin.topics.create('spread', { partitions: 2, replicationFactor: 1 });
     await fleet.processes.kill('broker', 2, 'SIGKILL');
     await tab.sees('Broker 2 is fenced.');
     await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);

@@ -22,7 +22,7 @@ describe('records in the console', needsChromium, () => {
   let producer: Producer;
   let tab: ConsoleTab;
   const read = (topic) => client.query({ topic }).toArray();
-  const create = (topic, config = {}) => client.admin.createTopic(topic, { partitions: 1, config });
+  const create = (topic, config = {}) => client.admin.topics.create(topic, { partitions: 1, config });
   const startImport = async (topic, name, content) => {
     await create(topic);
     await tab.go(`topics/${topic}`);

@@ -19,7 +19,7 @@ describe('schemas in the console', needsChromium, () => {
   let tab: ConsoleTab;
   const read = async (topic) => (await client.query({ topic }).toArray()).map(({ valueBytes }) => hex(valueBytes));
   const create = async (topic, schema = buildOrder(fields)) => {
-    await client.admin.createTopic(topic, { partitions: 1 });
+    await client.admin.topics.create(topic, { partitions: 1 });
     await client.admin.schemas.set(topic, schema);
   };
   const startImport = async (topic, name, content) => {
@@ -70,7 +70,7 @@ describe('schemas in the console', needsChromium, () => {
   });
 
   test('a topic from Kafka shows its prefixed JSON, and the settings that have no effect', async () => {
-    await client.admin.createTopic('moved', { config: { 'compression.type': 'lz4' } });
+    await client.admin.topics.create('moved', { config: { 'compression.type': 'lz4' } });
     await client.producer().send({ topic: 'moved', value: '\0\0\0\0\x01{"n":1}' });
     await tab.go('topics/moved');
     await tab.seesRows('Records', columns(4), ['{"n":1}']);
@@ -111,7 +111,7 @@ describe('schemas in the console', needsChromium, () => {
     await tab.seesRows('Versions', columns(0), ['2', '1']);
     await tab.seesRows('Fields of shop.Item', columns(1, 2, 3), ['size shop.Size S, L']);
     await tab.sees('Not enforced');
-    await client.admin.alterTopicConfig('live', { set: { 'schema.enforce': 'true' } });
+    await client.admin.topics.configure('live', { set: { 'schema.enforce': 'true' } });
     await tab.sees('Version 2 is enforced');
     await tab.audit();
     await tab.click('1', 'link');
@@ -123,7 +123,7 @@ describe('schemas in the console', needsChromium, () => {
     await tab.sees('"title": "<b>Reading</b>"');
     await tab.sees('$dynamicRef at "#/items"');
     await tab.sees('Full compatibility');
-    await client.admin.alterTopicConfig('readings', { set: { 'schema.compatibility': 'backward' } });
+    await client.admin.topics.configure('readings', { set: { 'schema.compatibility': 'backward' } });
     await tab.sees('Backward compatibility');
     await tab.audit();
   });

@@ -42,7 +42,7 @@ describe('the console of a secured cluster', needsChromium, () => {
     await logIn(fleet.security.user, fleet.security.password);
     await tab.sees('No topics yet');
     await tab.sees('fleetmq produce greetings');
-    for (const topic of ['orders', 'salaries']) await fleet.client.admin.createTopic(topic);
+    for (const topic of ['orders', 'salaries']) await fleet.client.admin.topics.create(topic);
     await fleet.client.producer().send('orders', 'one coffee');
     await tab.go('topics/orders');
     await tab.sees('one coffee');

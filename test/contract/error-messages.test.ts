@@ -60,7 +60,7 @@ test('every error code in a response has an error_message next to it', () => {
 test('on every listener, a result has an error_message exactly when it has failed', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
   await using client = await connect({ url: fleet.url });
-  await client.admin.createTopic('t');
+  await client.admin.topics.create('t');
   const common = { groupId: 'g', position: {} };
   const badRequests = [
     { ...common, topicPartition: { topic: 'missing' }, topics: ['missing'] },

@@ -76,10 +76,10 @@ test('every page of the group list has its lag', async () => {
 test('a stopped group lags in the partitions that it will read from the beginning', async (t) => {
   const { admin } = fleet.client;
   const topics = ['grown', 'recreated', 'awaited'];
-  t.after(() => Promise.all(topics.map((topic) => admin.deleteTopic(topic))));
+  t.after(() => Promise.all(topics.map((topic) => admin.topics.delete(topic))));
   t.mock.method(console, 'warn', () => undefined);
   await using producer = fleet.client.producer();
-  const create = (topic) => admin.createTopic(topic, { assignments: [[1]] });
+  const create = (topic) => admin.topics.create(topic, { assignments: [[1]] });
   const send = (topic, partition, length) =>
     producer.send(Array.from({ length }, () => ({ topic, partition, value: 'x' })));
   await Promise.all([create('grown'), create('recreated')]);
@@ -89,7 +89,7 @@ test('a stopped group lags in the partitions that it will read from the beginnin
   await member.close();
   assert.deepEqual(await lags({ prefix: 'stopped', lag: true }), { stopped: 0n });
 
-  await Promise.all([admin.addPartitions('grown', 2), admin.deleteTopic('recreated')]);
+  await Promise.all([admin.topics.addPartitions('grown', 2), admin.topics.delete('recreated')]);
   await Promise.all([create('recreated'), create('awaited')]);
   await Promise.all([send('grown', 1, 20), send('recreated', 0, 3), send('awaited', 0, 1)]);
   await waitFor('the lag is listed', async () => (await lags({ prefix: 'stopped', lag: true })).stopped === 24n);

@@ -22,12 +22,12 @@ async function startWithBackup() {
   const { processes, client } = fleet;
   const path = (...names) => join(processes.dataFolder, ...names);
   const producer = client.producer();
-  await client.admin.createTopic('older', { partitions: 1 });
+  await client.admin.topics.create('older', { partitions: 1 });
   await producer.send('older', 'a');
   await processes.kill('controller', 1, 'SIGTERM');
   cpSync(path('controller-1'), path('backup'), { recursive: true });
   await processes.restart('controller', 1);
-  await client.admin.createTopic('newer', { partitions: 1 });
+  await client.admin.topics.create('newer', { partitions: 1 });
   await producer.send('newer', 'b');
   return {
     processes,
@@ -71,7 +71,7 @@ test('a running broker keeps serving, through the gateway too', async () => {
   await processes.restart('controller', 1);
   // The watch is refused too, but only a heartbeat makes the controllers reject changes.
   await cluster.logged(/older metadata.*do not have this broker's metadata/);
-  await assert.rejects(client.admin.createTopic('rejected', { timeoutMs: 2_000 }));
+  await assert.rejects(client.admin.topics.create('rejected', { timeoutMs: 2_000 }));
   await producer.send('newer', 'd');
   assert.deepEqual(await cluster.read('newer'), ['b', 'c', 'd']);
 
@@ -108,7 +108,7 @@ test('a broker that starts under older metadata deletes nothing', async () => {
   // The old client waits for the highest version that it has seen, which the older history may not reach.
   await using restarted = await connect({ url: cluster.url });
   assert.deepEqual((await restarted.admin.describeCluster()).deletionPausedBrokers, [1]);
-  await restarted.admin.alterTopicConfig('older', { set: { 'retention.ms': '1' } });
+  await restarted.admin.topics.configure('older', { set: { 'retention.ms': '1' } });
   await restarted.producer().send('older', 'e');
   assert.deepEqual([await cluster.read('older', restarted), cluster.logs()], [['a', 'c', 'd', 'e'], 2]);
 
@@ -121,7 +121,7 @@ test('a broker that starts under older metadata deletes nothing', async () => {
 
   // A topic that is really deleted while the broker is down still goes.
   await processes.kill('broker', 1, 'SIGTERM');
-  await client.admin.deleteTopic('newer');
+  await client.admin.topics.delete('newer');
   await processes.restart('broker', 1);
   await waitFor('its log to be set aside', () => cluster.logs() === 1, patiently);
   assert.equal(existsSync(path('broker-1', 'deletion-paused')), false);
@@ -150,7 +150,7 @@ for (const [length, changes, message] of [
     await using cluster = await startWithBackup();
     const { processes, client } = cluster;
     const change = async (count) => {
-      for (let index = 0; index < count; index++) await client.admin.createTopic(`topic-${index}`, { partitions: 1 });
+      for (let index = 0; index < count; index++) await client.admin.topics.create(`topic-${index}`, { partitions: 1 });
     };
     const restartNodes = async (between = async () => undefined) => {
       await Promise.all([processes.kill('broker', 1, 'SIGTERM'), processes.kill('gateway', 1, 'SIGTERM')]);

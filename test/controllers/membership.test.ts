@@ -30,7 +30,7 @@ describe('controller membership changes under load', () => {
 
   before(async () => {
     fleet = await startTestFleet({ controllers: 1, brokers: 1 });
-    await fleet.client.admin.createTopic(topic, { partitions, replicationFactor: 1 });
+    await fleet.client.admin.topics.create(topic, { partitions, replicationFactor: 1 });
   });
 
   after(async () => {
@@ -83,7 +83,7 @@ describe('controller membership changes under load', () => {
     await waitFor('all to be active', async () => (await list()).every(({ active }) => active), { retryErrors: true });
     await fleet.processes.kill('controller', 1);
     await waitFor('another leader', async () => [2, 3].includes(leaderOf(await list()) ?? 0), { retryErrors: true });
-    await admin.createTopic('after-the-first');
+    await admin.topics.create('after-the-first');
     await waitFor('the dead one to be noticed', async () => (await list())[0]?.active === false, { retryErrors: true });
 
     await admin.removeController(1);
@@ -113,8 +113,8 @@ describe('controller membership changes under load', () => {
     const leaderId = await admin.transferController(1);
     assert.equal(leaderId, 1);
     await waitFor('the new leader', async () => leaderOf(await list()) === 1, { retryErrors: true });
-    await admin.createTopic('led-by-the-new-disk');
-    const names = (await admin.listTopics()).map(({ name }) => name);
+    await admin.topics.create('led-by-the-new-disk');
+    const names = (await admin.topics.list()).map(({ name }) => name);
     for (const name of ['after-the-first', 'led-by-the-new-disk']) assert.ok(names.includes(name), name);
 
     await load.stop();

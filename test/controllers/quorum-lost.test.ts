@@ -17,7 +17,7 @@ describe('the controllers have no majority', () => {
 
   before(async () => {
     fleet = await startTestFleet({ controllers: 3, brokers: 2 });
-    await fleet.client.admin.createTopic(topic, { partitions, replicationFactor: 2 });
+    await fleet.client.admin.topics.create(topic, { partitions, replicationFactor: 2 });
   });
 
   after(() => fleet[Symbol.asyncDispose]());
@@ -51,14 +51,14 @@ describe('the controllers have no majority', () => {
       const ready = await fetch(`http://127.0.0.1:${port}/readyz`);
       assert.equal(ready.status, 200, `${role} is not ready: ${await ready.text()}`);
     }
-    await assert.rejects(fleet.client.admin.createTopic('later', { timeoutMs: 2_000 }), {
+    await assert.rejects(fleet.client.admin.topics.create('later', { timeoutMs: 2_000 }), {
       code: /^(NOT_AVAILABLE|TIMEOUT)$/,
     });
     const lostMs = performance.now();
     await waitFor('writes without the controllers', () => areWritableSince(lostMs));
 
     await fleet.processes.restart('controller', 1);
-    await fleet.client.admin.createTopic('later', { timeoutMs: 30_000 });
+    await fleet.client.admin.topics.create('later', { timeoutMs: 30_000 });
     await waitFor('fresh metadata', async () => (await ageOf(fleet.client)) <= 2 && (await ageOf(direct)) <= 2, {
       retryErrors: true,
     });

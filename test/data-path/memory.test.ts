@@ -52,7 +52,7 @@ describe("a broker's memory", { skip: process.platform === 'linux' ? false : 're
     fleet = await startTestFleet({ controllers: 1, brokers: 1 });
     mq = await connect({ brokers: fleet.brokers });
     await using admin = await connect({ url: fleet.url });
-    await admin.admin.createTopic(topic, {
+    await admin.admin.topics.create(topic, {
       partitions: 1,
       replicationFactor: 1,
       config: { 'retention.bytes': '200000000', 'segment.bytes': '50000000' },

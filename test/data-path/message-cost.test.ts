@@ -28,8 +28,8 @@ test('one message at a time costs the server few calls and promises', { skip }, 
   await using server = fleetmq(['server', `--data.folder=${data.path}`, '--listen.client.port=0'], variables);
   const { url, pid } = await server.ready();
   await using client = await connect({ url });
-  for (const topic of ['events', 'chat']) await client.admin.createTopic(topic, { partitions: 12 });
-  await client.admin.createTopic('wide', { partitions: 100 });
+  for (const topic of ['events', 'chat']) await client.admin.topics.create(topic, { partitions: 12 });
+  await client.admin.topics.create('wide', { partitions: 100 });
   await client.admin.queues.create('mail');
   const producer = client.producer();
   const events = client.consumer({ topic: 'events', group: 'g', from: 'earliest' })[Symbol.asyncIterator]();

@@ -18,7 +18,7 @@ test("a record that is written and read leaves under 150 bytes in the server's o
   await using server = fleetmq(['server', `--data.folder=${data.path}`, '--listen.client.port=0'], variables);
   const { url, pid } = await server.ready();
   await using client = await connect({ url });
-  await client.admin.createTopic('t', { partitions });
+  await client.admin.topics.create('t', { partitions });
   const producer = client.producer();
   const consumer = client.consumer({ topic: 't', group: 'g', from: 'earliest' });
   const records = consumer[Symbol.asyncIterator]();

@@ -53,7 +53,7 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
   before(async () => {
     fleet = await startTestFleet({ controllers: 1, brokers: 1, inMemory: true });
     for (let topic = 0; topic < topics; topic++) {
-      await fleet.client.admin.createTopic(`t${topic}`, { partitions: partitionsPerTopic, replicationFactor: 1 });
+      await fleet.client.admin.topics.create(`t${topic}`, { partitions: partitionsPerTopic, replicationFactor: 1 });
     }
   });
   after(() => fleet[Symbol.asyncDispose]());

@@ -91,7 +91,7 @@ async function followReadme(project: ComposeProject): Promise<string[]> {
 
 async function killLeader(project: ComposeProject, published: readonly string[]): Promise<void> {
   await using client = await connect({ url: `http://127.0.0.1:${gatewayPort}` });
-  const describePartition = async () => (await client.admin.describeTopic(topic)).topic.partitions[0];
+  const describePartition = async () => (await client.admin.topics.describe(topic)).topic.partitions[0];
   const isReplicated = async () => (await describePartition()).inSyncReplicas.length === 3;
   await step('the topic has three replicas in sync', () => waitFor('three replicas', isReplicated, waitOptions));
   const { leaderId } = await describePartition();

@@ -444,8 +444,8 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     await using client = await connect({ ...access, auth: { username: 'admin', password: secret('admin.password') } });
     await assert.rejects(connect(access), { code: 'UNAUTHENTICATED' });
     const replicationFactor = pods.filter(({ container }) => container.name === 'broker').length;
-    await client.admin.createTopic('orders', { partitions: 1, replicationFactor });
-    await assert.rejects(client.admin.createTopic('another'), { code: 'LIMIT_EXCEEDED' });
+    await client.admin.topics.create('orders', { partitions: 1, replicationFactor });
+    await assert.rejects(client.admin.topics.create('another'), { code: 'LIMIT_EXCEEDED' });
     await client.producer().send('orders', 'one coffee');
     const sasl = { mechanism: 'plain', username: 'admin', password: secret('admin.password') };
     const logLevel = kafkajs.logLevel.NOTHING;

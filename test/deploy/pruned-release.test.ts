@@ -27,7 +27,7 @@ test('a server outlasts its release directory, and still notices the loss of its
   const auth = { username: security.user, password: fs.readFileSync(security.passwordFile, 'utf8').trim() };
   await using client = await connect({ url, auth, tls: { ca: fs.readFileSync(security.caFile) }, timeoutMs: 120_000 });
   const codes = async () => (await client.admin.conditions()).map(({ code }) => code);
-  await client.admin.createTopic('orders', { partitions: 1 });
+  await client.admin.topics.create('orders', { partitions: 1 });
   await client.admin.backup.sync();
 
   fs.rmSync(release, { recursive: true });

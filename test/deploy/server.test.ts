@@ -49,12 +49,12 @@ test('runs in one process, and takes settings from a file, the environment and f
   assert.equal(preflight.headers.get('access-control-allow-origin'), headers.origin);
 
   await using client = await connect({ url: ready.url });
-  await assert.rejects(client.admin.createTopic('wide', { partitions: 4 }), /\b3\b/);
-  await client.admin.createTopic('orders', { partitions: 1 });
+  await assert.rejects(client.admin.topics.create('wide', { partitions: 4 }), /\b3\b/);
+  await client.admin.topics.create('orders', { partitions: 1 });
   await client.producer().send('orders', 'one coffee');
   assert.equal(await internalConnections(ready.broker), 0, 'the gateway writes without a socket');
   await Array.fromAsync(client.consumer({ group: 'baristas', topic: 'orders', from: 'earliest', until: 'end' }));
-  assert.equal((await client.admin.describeTopic('__groups')).topic.partitions.length, 2);
+  assert.equal((await client.admin.topics.describe('__groups')).topic.partitions.length, 2);
   await client.transactionalProducer({ transactionalId: 'till' }).transaction(() => undefined);
   await client.admin.queues.create('emails');
   await client.admin.queues.describe('emails');
@@ -90,7 +90,7 @@ test('keeps its records after SIGKILL, and in secured mode creates certificates 
   const auth = { username: security.user, password: readFileSync(security.passwordFile, 'utf8').trim() };
   await using client = await connect({ url, tls, auth });
   // The group does not read this topic. To measure a lag, the broker would connect to itself.
-  await client.admin.createTopic('receipts');
+  await client.admin.topics.create('receipts');
   await client.producer().send('receipts', 'paid');
   assert.equal(await internalConnections(broker), 0, 'the gateway writes without a socket');
   await client.producer().send('orders', 'two teas');

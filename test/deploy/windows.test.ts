@@ -47,14 +47,14 @@ test('the server serves Kafka clients, compacts, expires and deletes logs, and s
     ['compacted', { 'cleanup.policy': 'compact' }],
     ['expired', { 'retention.bytes': '4 KiB' }],
   ]) {
-    await client.admin.createTopic(topic, { partitions: 1, config: { ...config, 'segment.bytes': '4 KiB' } });
+    await client.admin.topics.create(topic, { partitions: 1, config: { ...config, 'segment.bytes': '4 KiB' } });
     for (let offset = 0; offset < 8; offset++) {
       assert.equal(await kafka.produce(topic, [{ key: 'k', value: String(offset).repeat(3_000) }]), offset);
     }
     const read = () => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end' }));
     await waitFor(`old records are ${topic}`, async () => (await read()).length < 6, slow);
     assert.deepEqual((await kafka.fetch(topic, 7)).values, ['7'.repeat(3_000)]);
-    await client.admin.deleteTopic(topic);
+    await client.admin.topics.delete(topic);
     await waitFor('the log is removed', () => segments().length === 0, slow);
   }
 

@@ -47,7 +47,7 @@ test('the README example runs to its end, and its group resumes on a second run'
 });
 
 test("the README's calls over gRPC and gRPC-Web write and read a message", needsBash, async () => {
-  await fleet.client.admin.createTopic('orders', { ifNotExists: true });
+  await fleet.client.admin.topics.create('orders', { ifNotExists: true });
   const calls = blocksToRun('README.md').filter(({ text }) => text.includes('buf curl'));
   const script = calls.map(({ text }) => text.replace('http://127.0.0.1:7600', fleet.url)).join('');
   const { stdout } = await promisify(execFile)('bash', ['-e', '-c', script], { cwd: root });

@@ -85,7 +85,7 @@ test("no RPC on any listener shows or changes another user's records or jobs", a
 });
 
 test('neither does one with keys from a table, in which only others have that key', async () => {
-  await backend.admin.createTopic('members', { config: { 'cleanup.policy': 'compact' } });
+  await backend.admin.topics.create('members', { config: { 'cleanup.policy': 'compact' } });
   const rows = [
     ['ann/ann', ''],
     ['bob/secret', ''],
@@ -127,7 +127,7 @@ test("no feed of Watch shows another user's records or jobs", async () => {
     outcomeOf(transport, MessageService.method.watch, { feeds: [feed], continueOnError: true, asText: true });
   const selections = [{ keys: ['secret'] }, { keys: ['ann', 'secret'] }, { keyPrefixes: ['a'] }, { allKeys: true }];
   for (const selection of selections) {
-    for (const start of [{ last: 5 }, { cursor: `h1.${(await backend.admin.describeTopic('inbox')).topicId}.0` }])
+    for (const start of [{ last: 5 }, { cursor: `h1.${(await backend.admin.topics.describe('inbox')).topicId}.0` }])
       assert.match(
         await watch({ topic: 'inbox', ...selection, ...start }),
         /^\{"updates":\[\{"error":\{"code":"UNAUTHORIZED"/,

@@ -30,7 +30,7 @@ const fleet = await startFleet({
 after(() => fleet[Symbol.asyncDispose]());
 const { ca } = fleet.security;
 const topic = 'public';
-await fleet.client.admin.createTopic(topic, { partitions: 12 });
+await fleet.client.admin.topics.create(topic, { partitions: 12 });
 const producer = fleet.client.producer({ compression: 'none' });
 
 async function tokenOf(subject) {

@@ -182,7 +182,7 @@ test('a view reports a mistaken option, and waits for a missing topic', async ()
   await using view = page.view({ topic: 'late', onlyKeys: { prefix: 'a' }, perKey: true, limit: 1, ...json });
   view.subscribe(() => undefined);
   await waitFor('the error', () => view.snapshot().error?.code === 'TOPIC_NOT_FOUND');
-  await backend.admin.createTopic('late');
+  await backend.admin.topics.create('late');
   for (const [value, key] of ['a1', 'a2', 'a1', 'b'].entries()) await producer.send('late', value, { key });
   await shows(view, [1, 2]);
 });

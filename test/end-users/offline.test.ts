@@ -10,7 +10,7 @@ test('{ last } does not leave out an offline partition', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 2, inMemory: true });
   const { client, processes } = fleet;
   const topic = 'inbox';
-  await client.admin.createTopic(topic, { assignments: [[1], [2]], config: { 'min.insync.replicas': '1' } });
+  await client.admin.topics.create(topic, { assignments: [[1], [2]], config: { 'min.insync.replicas': '1' } });
   const onlyKeys = [0, 1].map((partition) =>
     [...'abcdefgh'].find((key) => partitionOfKey(Buffer.from(key), 2) === partition),
   );
@@ -18,7 +18,7 @@ test('{ last } does not leave out an offline partition', async () => {
   await producer.send(['online 1', 'online 2'].map((value) => ({ topic, key: onlyKeys[0], value })));
   await producer.send(['offline 1', 'offline 2', 'offline 3'].map((value) => ({ topic, key: onlyKeys[1], value })));
   await processes.kill('broker', 2, 'SIGTERM');
-  const partitions = async () => (await client.admin.describeTopic(topic)).topic.partitions;
+  const partitions = async () => (await client.admin.topics.describe(topic)).topic.partitions;
   await waitFor('an offline partition', async () => (await partitions())[1].leaderId === 0);
 
   const options = { topic, onlyKeys, from: { last: 2 }, value: codec.string, requestTimeoutMs: 120_000 };

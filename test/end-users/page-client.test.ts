@@ -96,7 +96,7 @@ test('a view opens with one Watch, after at most one WhoAmI', async (t) => {
 });
 
 test('a view whose memberships deny one of its keys names that key as soon as it is ready', async () => {
-  await backend.admin.createTopic('members', { config: { 'cleanup.policy': 'compact' }, ifNotExists: true });
+  await backend.admin.topics.create('members', { config: { 'cleanup.policy': 'compact' }, ifNotExists: true });
   await backend.producer().send('members', '{}', { key: 'ivy/hall' });
   const scope = [{ operation: 'READ', resourceType: 'key', resourceName: 'chat', keysFrom: 'members' }];
   const page = await pageOf('ivy', { auth: { token: () => tokenOf('ivy', { scope }) } });
@@ -286,7 +286,7 @@ test('a page stops its own answer, and no other page can', async () => {
   await queue.result(short);
   assert.deepEqual([await queue.cancel(short), await queue.cancel('never')], [false, false]);
 
-  await backend.admin.createTopic('members', { config: { 'cleanup.policy': 'compact' }, ifNotExists: true });
+  await backend.admin.topics.create('members', { config: { 'cleanup.policy': 'compact' }, ifNotExists: true });
   const scope = [{ operation: 'ALL', resourceType: 'key', resourceName: 'answers', keysFrom: 'members' }];
   const member = await pageOf('gus', { auth: { token: await tokenOf('gus', { scope }) } });
   await assert.rejects(member.queue('answers').stream(job).next(), /keysFrom allows only adding jobs/);
@@ -350,7 +350,7 @@ test('a page polls behind a proxy that buffers, and reports an outage', async ()
 });
 
 test('a permission that is withdrawn ends only the feeds that need it', async () => {
-  await backend.admin.createTopic('other');
+  await backend.admin.topics.create('other');
   const password = 'a password of sufficient length';
   await backend.admin.users.set('app', password);
   const acls = ['chat', 'other'].map((resourceName) => ({

@@ -24,7 +24,7 @@ const compact = { 'cleanup.policy': 'compact' };
 let count = 0;
 async function newTopic(partitions = 3, config = {}) {
   const topic = `topic-${count++}`;
-  await admin.createTopic(topic, { partitions, config });
+  await admin.topics.create(topic, { partitions, config });
   return topic;
 }
 
@@ -128,7 +128,7 @@ test('a table has its own keys, and follows changes and new partitions', async (
   await table.sync();
   assert.deepEqual([...table.keys()].sort(), ['ann/0', 'ann/4']);
 
-  await admin.addPartitions(topic, 3, { force: true });
+  await admin.topics.addPartitions(topic, 3, { force: true });
   await producer.send(['ann/new', 'bob'].map((key) => ({ topic, key, value: 'new', partition: 2 })));
   await waitFor('the new partition', () => table.has('ann/new'));
   assert.deepEqual(await feed.has(1), ['new']);
@@ -210,8 +210,8 @@ test('deleted records and topics are reported, and never served from the index',
   await feed.has(5);
   for (const from of [1, 99])
     await assert.rejects(read(ann, { topic, onlyKeys, from, until: { count: 1 } }), { code: 'OFFSET_OUT_OF_RANGE' });
-  await admin.deleteTopic(topic);
-  await admin.createTopic(topic, { partitions: 1 });
+  await admin.topics.delete(topic);
+  await admin.topics.create(topic, { partitions: 1 });
   await producer.send(topic, '7', { key: 'ann' });
   assert.deepEqual(await numbersOf(ann, { topic, onlyKeys }), [7]);
   assert.equal((await feed.ended).code, 'TOPIC_NOT_FOUND');

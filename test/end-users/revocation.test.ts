@@ -13,7 +13,7 @@ const cluster = stack.use(await startAccessCluster());
 after(() => stack.disposeAsync());
 const { client: backend, url, security } = cluster.fleet;
 const tls = { ca: security.ca };
-await backend.admin.createTopic('chat', { partitions: 1, config: { erasable: true } });
+await backend.admin.topics.create('chat', { partitions: 1, config: { erasable: true } });
 const producer = backend.producer();
 
 const scopeOf = (...keys) => keys.map((key) => ({ operation: 'ALL', resourceType: 'key', resourceName: 'chat', key }));

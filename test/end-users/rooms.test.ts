@@ -19,7 +19,7 @@ const denied = { code: 'UNAUTHORIZED' };
 let count = 0;
 async function newTopic(partitions = 3, config = {}) {
   const topic = `topic-${count++}`;
-  await admin.createTopic(topic, { partitions, config });
+  await admin.topics.create(topic, { partitions, config });
   return topic;
 }
 
@@ -141,8 +141,8 @@ test('a page can end at a time', async () => {
 
 const endings = {
   'deleted and created again': async ({ table }) => {
-    await admin.deleteTopic(table);
-    await admin.createTopic(table, { config: compact });
+    await admin.topics.delete(table);
+    await admin.topics.create(table, { config: compact });
     await producer.send(table, '', { key: 'ann/a' });
   },
   'trimmed past the row': async ({ table }) => {
@@ -152,7 +152,7 @@ const endings = {
     );
   },
   'given a removal in a new partition': async ({ table }) => {
-    await admin.addPartitions(table, 3, { force: true });
+    await admin.topics.addPartitions(table, 3, { force: true });
     await producer.send(table, null, { key: 'ann/a', partition: 2 });
   },
   'erased by key': ({ table }) => admin.erase(table, { key: 'ann/a' }),

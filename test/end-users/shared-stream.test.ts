@@ -12,8 +12,8 @@ after(() => fleet[Symbol.asyncDispose]());
 setDefaultCACertificates([fleet.security.ca]);
 const backend = fleet.client;
 const producer = backend.producer({ compression: 'none' });
-for (const name of ['chat', 'bulk', 'secret']) await backend.admin.createTopic(name, { partitions: 1 });
-await backend.admin.createTopic('names', { partitions: 1, config: { 'cleanup.policy': 'compact' } });
+for (const name of ['chat', 'bulk', 'secret']) await backend.admin.topics.create(name, { partitions: 1 });
+await backend.admin.topics.create('names', { partitions: 1, config: { 'cleanup.policy': 'compact' } });
 await backend.admin.queues.create('jobs', { partitions: 1, keepResultsMs: 60_000 });
 const scope = ['chat', 'bulk', 'names', 'jobs'].map((resourceName) => ({
   operation: 'ALL',

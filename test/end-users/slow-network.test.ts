@@ -38,7 +38,7 @@ async function visit(t, fleet, token) {
 test('visitors that keep reading get it, although together they fill the memory for responses', async (t) => {
   const gateway = { 'limits.answer-bytes': '4 MiB', 'limits.answer-patience-ms': '2s', 'limits.stall-ms': '3s' };
   await using fleet = await startFleet({ secure: true, brokers: 1, settings: { gateway } });
-  await fleet.client.admin.createTopic('news', { partitions: 1 });
+  await fleet.client.admin.topics.create('news', { partitions: 1 });
   const scope = [{ operation: 'READ', resourceType: 'topic', resourceName: 'news' }];
   const { token } = await fleet.client.createToken({ scope });
   const visitors = await Promise.all(Array.from({ length: 5 }, () => visit(t, fleet, token)));

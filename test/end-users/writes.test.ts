@@ -20,7 +20,7 @@ const producer = fleet.client.producer({ compression: 'lz4' });
 
 let count = 0;
 async function newTopic(partitions = 1, config = {}) {
-  await admin.createTopic(`t${++count}`, { partitions, config: { 'cleanup.policy': 'compact', ...config } });
+  await admin.topics.create(`t${++count}`, { partitions, config: { 'cleanup.policy': 'compact', ...config } });
   return `t${count}`;
 }
 const read = (topic) =>

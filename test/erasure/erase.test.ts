@@ -30,7 +30,7 @@ const slowly = { 'max.compaction.lag.ms': '1h' };
 
 /** Resolves once the logs themselves have lost the erased records. */
 async function rewrite(topic) {
-  await admin.alterTopicConfig(topic, { set: { 'max.compaction.lag.ms': 1 } });
+  await admin.topics.configure(topic, { set: { 'max.compaction.lag.ms': 1 } });
   const { erasedAtMs } = await admin.erasureStatus(topic);
   await waitFor('the rewrite', async () =>
     (await admin.erasureStatus(topic, { erasedAtMs })).holders.every(({ kind }) => kind !== 'disk'),
@@ -38,7 +38,7 @@ async function rewrite(topic) {
 }
 
 function create(topic, partitions = 1, config = {}) {
-  return admin.createTopic(topic, { partitions, config: { erasable: true, 'max.compaction.lag.ms': 1, ...config } });
+  return admin.topics.create(topic, { partitions, config: { erasable: true, 'max.compaction.lag.ms': 1, ...config } });
 }
 
 async function valuesOf(topic, options = {}) {
@@ -166,13 +166,13 @@ test('a table drops an erased key, and no older value returns', async () => {
 
 test('the setting is needed, has a finite lag, is permanent, and excludes queues and tiering', async () => {
   const invalid = (message) => ({ code: 'INVALID_CONFIG', message });
-  await admin.createTopic('plain');
+  await admin.topics.create('plain');
   await assert.rejects(admin.erase('plain', { key: 'a' }), invalid(/erasable=true/));
-  await admin.alterTopicConfig('plain', { set: { erasable: true } });
+  await admin.topics.configure('plain', { set: { erasable: true } });
   await admin.erase('plain', { key: 'a' });
-  const { config } = await admin.describeTopic('plain');
+  const { config } = await admin.topics.describe('plain');
   assert.equal(config.find(({ name }) => name === 'max.compaction.lag.ms').value, '86400000');
-  await assert.rejects(admin.alterTopicConfig('plain', { remove: ['erasable'] }), invalid(/turned off/));
+  await assert.rejects(admin.topics.configure('plain', { remove: ['erasable'] }), invalid(/turned off/));
   await assert.rejects(create('tiered', 1, { 'remote.storage.enable': true }), invalid(/store cannot be erased/));
   await assert.rejects(create('jobs', 1, { 'cleanup.policy': 'queue' }), invalid(/queue/));
   await assert.rejects(admin.clusterConfig.alter({ set: { erasable: true } }), invalid(/cluster-wide/));
@@ -263,7 +263,7 @@ test('a search that could select too much is refused', async () => {
 
 test('the command names what it cannot erase, erases the rest, and its advice works', async () => {
   await create('ready');
-  await admin.createTopic('unready');
+  await admin.topics.create('unready');
   for (const topic of ['ready', 'unready']) await producer.send(topic, 'text', by('a,b'));
   const erase = ['erase', 'unready', 'ready', '--subject', 'a,b'];
   assert.equal((await commands.execute(erase)).code, 2);

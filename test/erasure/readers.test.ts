@@ -19,7 +19,7 @@ const remaining = ['bob 0', 'bob 1', 'bob 2'];
 
 /** Three batches have a record each of ann, bob and cy. Ann is erased by subject, and cy by key. */
 async function fill(topic, beforeErasing = async () => undefined) {
-  await admin.createTopic(topic, { partitions: 1, config: { erasable: true } });
+  await admin.topics.create(topic, { partitions: 1, config: { erasable: true } });
   for (const [index, compression] of (['none', 'zstd', 'lz4'] as const).entries()) {
     const recordOf = (key) => ({ topic, key, value: `${key} ${index}`, headers: { 'fleetmq-subject': key } });
     await client.producer({ compression }).send(['ann', 'bob', 'cy'].map(recordOf));
@@ -93,7 +93,7 @@ test('the last records do not include markers, or erased records that an earlier
 });
 
 test('the last records do not include the markers and aborted records of transactions', async () => {
-  await admin.createTopic('ledger', { partitions: 1 });
+  await admin.topics.create('ledger', { partitions: 1 });
   await using producer = client.transactionalProducer({ transactionalId: 'ledger' });
   for (const value of ['a', 'b', 'c']) {
     await producer.transaction((transaction) => transaction.send('ledger', value));
@@ -107,10 +107,10 @@ test('the last records do not include the markers and aborted records of transac
 });
 
 test('the last records reach across what compaction has removed since an earlier search', async () => {
-  await admin.createTopic('latest', { partitions: 1, config: { 'cleanup.policy': 'compact' } });
+  await admin.topics.create('latest', { partitions: 1, config: { 'cleanup.policy': 'compact' } });
   for (const value of ['a', 'b', 'c1', 'c2', 'c3']) await client.producer().send('latest', value, { key: value[0] });
   assert.deepEqual(await consume('latest', { from: { last: 2 } }), ['c2', 'c3']);
-  await admin.alterTopicConfig('latest', { set: { 'max.compaction.lag.ms': '1000' } });
+  await admin.topics.configure('latest', { set: { 'max.compaction.lag.ms': '1000' } });
   await waitFor('the compaction', async () => {
     fleet.clock.advance(1_000);
     return (await consume('latest')).length === 3;
@@ -143,7 +143,7 @@ test('markers count for nothing, and records stay hidden, after a restart and af
   await restart();
   await check();
   const before = await size();
-  await admin.alterTopicConfig('counted', { set: { 'max.compaction.lag.ms': 1 } });
+  await admin.topics.configure('counted', { set: { 'max.compaction.lag.ms': 1 } });
   await waitFor('the rewrite', async () => (await size()) < before);
   await check();
   await restart();

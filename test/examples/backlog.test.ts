@@ -92,7 +92,7 @@ describe('a backlog of 100,000 records', { skip: Python.skip || Go.skip }, () =>
     const balancer = stack.use(await startBalancer(ports));
     viaFirst = loginOf(fleet);
     viaSecond = { ...viaFirst, FLEETMQ_URL: `https://127.0.0.1:${balancer.port}` };
-    await fleet.client.admin.createTopic(topic, { partitions: 12, replicationFactor: 3 });
+    await fleet.client.admin.topics.create(topic, { partitions: 12, replicationFactor: 3 });
     await using producer = fleet.client.producer();
     for (let from = 0; from < records.length; from += 10_000) await producer.send(records.slice(from, from + 10_000));
   });
@@ -119,7 +119,7 @@ describe('a backlog of 100,000 records', { skip: Python.skip || Go.skip }, () =>
     await Promise.all(victims.map((victim) => victim.stop('SIGKILL')));
     secondGateway.signal('SIGKILL');
     await members.advanceTo(20_000);
-    await fleet.processes.kill('broker', (await admin.describeTopic('__groups')).topic.partitions[0].leaderId);
+    await fleet.processes.kill('broker', (await admin.topics.describe('__groups')).topic.partitions[0].leaderId);
     await members.finish();
     // Only a killed member's last response, or that of a survivor that had to rejoin, may be repeated.
     const rejoins = survivors.flatMap(({ log }) => log.match(/has joined again/g) ?? []);

@@ -35,7 +35,7 @@ describe('clients generated from the oldest baseline', () => {
     addresses = [new URL(fleet.url).host, ...fleet.brokers];
     await using admin = await connect({ url: fleet.url });
     for (const name of ['grpc-js', 'python', 'go', 'curl', 'stream']) {
-      await admin.admin.createTopic(name, { partitions: 1, replicationFactor: 3 });
+      await admin.admin.topics.create(name, { partitions: 1, replicationFactor: 3 });
     }
   });
 

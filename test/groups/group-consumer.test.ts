@@ -147,7 +147,7 @@ describe('group consumer', () => {
       await fill('awaited', 0, count);
       const seen = await Array.fromAsync(member('awaited', { from: 'latest', until: 'end' }));
       assert.equal(seen.length, count);
-      await fleet.client.admin.deleteTopic('awaited');
+      await fleet.client.admin.topics.delete('awaited');
     }
   });
 
@@ -176,7 +176,7 @@ describe('group consumer', () => {
     const reader = member('short-lived', options);
     await reader.start();
     reader.pause();
-    await fleet.client.admin.deleteTopic('short-lived');
+    await fleet.client.admin.topics.delete('short-lived');
     for await (const _ of reader) assert.fail();
   });
 

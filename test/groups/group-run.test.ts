@@ -24,8 +24,8 @@ describe('dead letters', () => {
   /** Sends the records to a new topic, fails each of them, and returns the dead letters. */
   async function deadLettersOf(topic, records, config = {}, eachRecord = () => assert.fail('x'.repeat(2000))) {
     const deadLetterTopic = `${topic}-dead`;
-    await fleet.client.admin.createTopic(topic, { partitions: 1 });
-    await fleet.client.admin.createTopic(deadLetterTopic, { partitions: 1, config });
+    await fleet.client.admin.topics.create(topic, { partitions: 1 });
+    await fleet.client.admin.topics.create(deadLetterTopic, { partitions: 1, config });
     await using producer = fleet.client.producer();
     await producer.send(records.map((record) => ({ topic, ...record })));
     await member(topic, { until: 'end', value: codec.json() }).run({ eachRecord, deadLetterTopic, byKey: false });
@@ -80,7 +80,7 @@ describe('dead letters', () => {
   }
 
   test('a missing topic causes a warning, a retry sees the original, and NonRetriableError ends retries', async (t) => {
-    await fleet.client.admin.createTopic('judged', { partitions: 1 });
+    await fleet.client.admin.topics.create('judged', { partitions: 1 });
     await using producer = fleet.client.producer();
     await producer.send('judged', '{"n":0}');
     const warn = t.mock.method(console, 'warn', () => undefined);
@@ -97,7 +97,7 @@ describe('dead letters', () => {
       });
     await assert.rejects(run(), { code: 'TOPIC_NOT_FOUND', message: /dead-letter topic judged-dead/ });
     assert.equal(failures.splice(0).at(-1).at(-1), 'fail');
-    await fleet.client.admin.createTopic('judged-dead');
+    await fleet.client.admin.topics.create('judged-dead');
     await run();
     assert.equal(warn.mock.callCount(), 1);
     assert.match(warn.mock.calls[0].arguments[0], /cannot use the dead-letter topic judged-dead/);
@@ -111,7 +111,7 @@ describe('dead letters', () => {
 describe("a group consumer's run()", () => {
   test('a failed record is retried and then dead-lettered, and blocks only its own key', async () => {
     await make('failing');
-    await fleet.client.admin.createTopic('dead', { partitions: 1 });
+    await fleet.client.admin.topics.create('dead', { partitions: 1 });
     await fill('failing', 0, 50);
     const attempts = new Map<string, number>();
     await member('failing', { until: 'end' }).run({
@@ -247,12 +247,12 @@ describe("a group consumer's run()", () => {
       await waitFor('both are read', () => seen.size === 408);
 
       const { admin } = fleet.client;
-      await admin.deleteTopic(passing);
+      await admin.topics.delete(passing);
       await make(passing);
       await fill(passing, 1000, 2000);
       await waitFor('the new one is read', () => seen.size === 1408);
 
-      await admin.deleteTopic(passing);
+      await admin.topics.delete(passing);
       await waitFor('it is not assigned any more', () => consumer.assignment.length === partitions);
       await fill(staying, 8, 16);
       await waitFor('the other is read on', () => seen.size === 1416);

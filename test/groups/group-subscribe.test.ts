@@ -192,7 +192,7 @@ describe('Subscribe as a member of a group', () => {
     const groupId = 'early';
     const { memberId, memberEpoch, missingTopics } = await consumer.joinGroup({ groupId, topics: ['late'] });
     assert.deepEqual(missingTopics, ['late']);
-    await fleet.client.admin.createTopic('late');
+    await fleet.client.admin.topics.create('late');
     await using producer = fleet.client.producer();
     await producer.send('late', 'first');
     const start = { position: { case: 'boundary', value: OffsetBoundary.LATEST } } as const;
@@ -209,7 +209,7 @@ describe('Subscribe as a member of a group', () => {
 
   test('a group that starts at LATEST gets what was written while it had no member', async () => {
     const groupId = 'restarted';
-    await fleet.client.admin.createTopic(groupId, { partitions: 1 });
+    await fleet.client.admin.topics.create(groupId, { partitions: 1 });
     await using producer = fleet.client.producer();
     const start = { position: { case: 'boundary', value: OffsetBoundary.LATEST } } as const;
     const readUntil = async (isWanted) => {
@@ -232,7 +232,7 @@ describe('Subscribe as a member of a group', () => {
 
   test('gateways and brokers accept the replica_id -1 as a varint of 5 or 10 bytes', async () => {
     const { fetch } = ConsumerService.method;
-    await fleet.client.admin.createTopic('fetched', { assignments: [[1]] });
+    await fleet.client.admin.topics.create('fetched', { assignments: [[1]] });
     await using producer = fleet.client.producer();
     await producer.send('fetched', 'x');
     await using direct = createLaneTransport({ baseUrl: `http://${fleet.brokers[0]}` });

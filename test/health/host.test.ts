@@ -39,7 +39,7 @@ test('a server names its wrong clock and its crashes, and is quiet about the clo
   const messages = async ({ client }) => (await conditionsOf(client)).map(({ message }) => message).join('\n');
   {
     await using server = await startServer(directory.path);
-    await server.client.admin.createTopic('a');
+    await server.client.admin.topics.create('a');
     await assert.rejects(send(server, 2 * hourMs), { code: 'INVALID_REQUEST' });
     assert.equal(await messages(server), '');
     await send(server, -24 * hourMs);
@@ -71,7 +71,7 @@ test('a server names the limits of its process that it reaches, and does not bla
   using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-host-'));
   await using server = await startServer(directory.path);
   const { client, pid } = server;
-  await client.admin.createTopic('a');
+  await client.admin.topics.create('a');
   const producer = client.producer();
   await producer.send('a', 'a');
   execFileSync('prlimit', [`--pid=${pid}`, '--fsize=200000']);

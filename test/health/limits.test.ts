@@ -14,17 +14,17 @@ const health = ({ url }, ...flags) => fleetmq(['cluster', 'health', ...flags], {
 test('the limit on topics warns at 80%, and is an error while it refuses callers', async () => {
   await using fleet = await startFleet({ ...single, settings: { controller: { 'limits.topics': 5 } } });
   const { client, clock } = fleet;
-  for (const name of 'abc') await client.admin.createTopic(name);
+  for (const name of 'abc') await client.admin.topics.create(name);
   assert.deepEqual(await conditionsOf(client), []);
-  await client.admin.createTopic('d');
+  await client.admin.topics.create('d');
   const [{ code, severity, subject, setting }] = await conditionsOf(client);
   assert.deepEqual([code, severity, subject, setting], ['NEAR_CAPACITY', 'warning', 'cluster', 'limits.topics']);
   const warned = await health(fleet);
   assert.equal(warned.code, 0);
   assert.match(warned.stdout, /^healthy.*\nwarning: the cluster uses at least 80% of its 5 topics/);
 
-  await client.admin.createTopic('e');
-  await assert.rejects(client.admin.createTopic('f'), { code: 'LIMIT_EXCEEDED' });
+  await client.admin.topics.create('e');
+  await assert.rejects(client.admin.topics.create('f'), { code: 'LIMIT_EXCEEDED' });
   assert.equal((await raised(client, 'LIMIT_REACHED')).setting, 'limits.topics');
   const failed = await health(fleet);
   assert.equal(failed.code, 1);
@@ -33,7 +33,7 @@ test('the limit on topics warns at 80%, and is an error while it refuses callers
     /\nLIMIT_REACHED since .*\n {2}try: .*raise limits\.topics\n {2}see: .*#a-limit-is-reached\n/,
   );
 
-  for (const name of 'de') await client.admin.deleteTopic(name);
+  for (const name of 'de') await client.admin.topics.delete(name);
   await cleared(client, clock);
 });
 
@@ -83,7 +83,7 @@ test('a disk that refuses writes is full until records are deleted, although no 
 test('a topic with a single replica on several brokers is a warning, until either remedy is followed', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 3 });
   const { client } = fleet;
-  for (const name of ['_schemas', 'scratch']) await client.admin.createTopic(name, { replicationFactor: 1 });
+  for (const name of ['_schemas', 'scratch']) await client.admin.topics.create(name, { replicationFactor: 1 });
   const { code, stdout } = await health(fleet);
   assert.equal(code, 0);
   assert.match(stdout, /warning: topic _schemas has a single replica/);

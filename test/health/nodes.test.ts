@@ -15,7 +15,7 @@ const health = ({ url }, ...flags) => fleetmq(['cluster', 'health', ...flags], {
 test('without a quorum, the other conditions are still reported, and the exit code stays that of an unavailable cluster', async () => {
   await using fleet = await startFleet({ brokers: 1, settings: { broker: { 'limits.partitions': 5 } } });
   const { client } = fleet;
-  await client.admin.createTopic('orders', { partitions: 4 });
+  await client.admin.topics.create('orders', { partitions: 4 });
   await raised(client, 'NEAR_CAPACITY');
   await fleet.controller(1).stop();
   assert.equal((await raised(client, 'CONTROLLER_UNREACHABLE')).subject, 'controller 1');
@@ -29,7 +29,7 @@ test('without a quorum, the other conditions are still reported, and the exit co
   assert.deepEqual(subjectsOf('NEAR_CAPACITY'), ['broker 1']);
 
   await Promise.all([1, 2].map((id) => fleet.controller(id).start()));
-  await client.admin.deleteTopic('orders');
+  await client.admin.topics.delete('orders');
   await cleared(client);
 });
 

@@ -46,12 +46,12 @@ test('a schedule whose job is refused is an error until its cause is corrected',
   const queue = client.queue('reports');
   await using _worker = queue.work(() => undefined);
   await queue.schedule('nightly', { everyMs: 1_000 }, 'x'.repeat(5_000));
-  await client.admin.alterTopicConfig('reports', { set: { 'max.message.bytes': '1024' } });
+  await client.admin.topics.configure('reports', { set: { 'max.message.bytes': '1024' } });
   assert.match(
     (await raised(client, 'SCHEDULE_FAILING', clock)).message,
     /queue reports.*"nightly".*max\.message\.bytes/,
   );
-  await client.admin.alterTopicConfig('reports', { remove: ['max.message.bytes'] });
+  await client.admin.topics.configure('reports', { remove: ['max.message.bytes'] });
   await cleared(client);
 });
 
@@ -64,7 +64,7 @@ test('a queue whose partition has no leader is stalled until its broker returns'
   const { client, clock } = fleet;
   await client.admin.queues.create('emails', { partitions: 2, replicationFactor: 1 });
   await client.admin.queues.describe('emails');
-  const [{ leaderId }] = (await client.admin.describeTopic('__queues~state')).topic.partitions;
+  const [{ leaderId }] = (await client.admin.topics.describe('__queues~state')).topic.partitions;
   await fleet.broker(3 - leaderId).stop();
   // Advancing the clock extends the session of a broker that has not unregistered.
   await raised(client, 'BROKER_FENCED');
@@ -115,7 +115,7 @@ test('a caller sees only the subjects that it may describe, but every error coun
   assert.deepEqual(await subjectsOf('operator', { resourceType: 'cluster' }), ['broker 1']);
 
   await fleet.client.queue('theirs').schedule('nightly', { everyMs: 1_000 }, 'x'.repeat(5_000));
-  await admin.alterTopicConfig('theirs', { set: { 'max.message.bytes': '1024' } });
+  await admin.topics.configure('theirs', { set: { 'max.message.bytes': '1024' } });
   await raised(fleet.client, 'SCHEDULE_FAILING', fleet.clock);
   assert.deepEqual(await subjectsOf('nobody'), []);
   const login = ['--user', 'operator', '--tls-ca', fleet.security.caFile];

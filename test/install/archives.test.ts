@@ -72,7 +72,7 @@ test("the self-contained test kit shares classes with its own client, and serves
 
      await using fleet = await startFleet({ controllers: 1, brokers: 1 });
      await using client = await connect({ url: fleet.url });
-     const errorOf = ({ admin }) => admin.describeTopic('missing').catch((error) => error);
+     const errorOf = ({ admin }) => admin.topics.describe('missing').catch((error) => error);
      console.log((await errorOf(fleet.client)) instanceof bundled.DomainError, (await errorOf(client)) instanceof DomainError);`,
   );
   assert.equal(await project.run('node copies.mjs'), 'true true\n');
@@ -102,7 +102,7 @@ test('the client, the test kit and the internal packages share their classes', a
      import { startFleet } from '@fleetmq/testkit';
 
      await using fleet = await startFleet({ controllers: 1, brokers: 1 });
-     const error = await fleet.client.admin.describeTopic('missing').catch((error) => error);
+     const error = await fleet.client.admin.topics.describe('missing').catch((error) => error);
      console.log(fleet.client instanceof Client, error instanceof DomainError, DomainError === shared.DomainError);`,
   );
   assert.equal(await project.run('node shared.mjs'), 'true true true\n');

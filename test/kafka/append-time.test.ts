@@ -32,7 +32,7 @@ async function offsetAt(name, timeMs) {
 
 test('a Kafka client gets the append time, also for a retry, and each batch keeps its timestamp type', async () => {
   const topic = 'switched';
-  await admin.createTopic(topic, { replicationFactor: 1, config: { 'retention.ms': '-1' } });
+  await admin.topics.create(topic, { replicationFactor: 1, config: { 'retention.ms': '-1' } });
   const { producerId, producerEpoch } = await kafka.call(InitProducerId, { transactionalId: null });
   const produce = async (baseSequence, timestampMs) => {
     const records = kafkaBatch([{ value: 'v', timestampMs }], { producerId, producerEpoch, baseSequence });
@@ -47,10 +47,10 @@ test('a Kafka client gets the append time, also for a retry, and each batch keep
     return Number(logAppendTimeMs);
   };
   assert.equal(await produce(0, 1234), -1);
-  await admin.alterTopicConfig(topic, { set: appendTime });
+  await admin.topics.configure(topic, { set: appendTime });
   const timeMs = await produce(1, 2 ** 60);
   assert.equal(await produce(1, 2 ** 60), timeMs);
-  await admin.alterTopicConfig(topic, { remove: Object.keys(appendTime) });
+  await admin.topics.configure(topic, { remove: Object.keys(appendTime) });
   assert.equal(await produce(2, 5678), -1);
   assert.deepEqual(await consumedTimes(topic), [1234, timeMs, 5678]);
 
@@ -73,7 +73,7 @@ test('a Kafka client gets the append time, also for a retry, and each batch keep
 test('append times survive retention, compaction, a restore and a change of leader', async () => {
   const topic = 'stamped';
   const config = { ...appendTime, 'cleanup.policy': 'compact,delete', 'min.insync.replicas': '1' };
-  await admin.createTopic(topic, { replicationFactor: 2, config });
+  await admin.topics.create(topic, { replicationFactor: 2, config });
   await using producer = client.producer({ compression: 'zstd' });
   const records = ['a', 'a', 'b'].map((key) => ({ topic, key, value: 'x'.repeat(1000), timestamp: 1234 }));
   const times = await timesOf(await producer.send(records));
@@ -82,7 +82,7 @@ test('append times survive retention, compaction, a restore and a change of lead
   assert.deepEqual(await timesOf((await kafka.fetch(topic)).records), times);
   assert.deepEqual([await offsetAt(topic, times[0]), await offsetAt(topic, times[2] + 1)], [0, -1]);
 
-  await admin.alterTopicConfig(topic, { set: { 'max.compaction.lag.ms': '1' } });
+  await admin.topics.configure(topic, { set: { 'max.compaction.lag.ms': '1' } });
   await waitFor('compaction', async () => (await consumedTimes(topic)).length === 2);
   assert.deepEqual(await consumedTimes(topic), times.slice(1));
 
@@ -91,7 +91,7 @@ test('append times survive retention, compaction, a restore and a change of lead
   assert.deepEqual((await consumedTimes('restored')).slice(-2), times.slice(1));
 
   const partition = await waitFor('both replicas', async () =>
-    (await admin.describeTopic(topic)).topic.partitions.find((each) => each.inSyncReplicas.length === 2),
+    (await admin.topics.describe(topic)).topic.partitions.find((each) => each.inSyncReplicas.length === 2),
   );
   await fleet.broker(partition.leaderId).stop();
   assert.deepEqual((await consumedTimes(topic)).slice(-2), times.slice(1));

@@ -12,7 +12,7 @@ async function startRetrying() {
   const settings = { controller: { 'broker.session-timeout-ms': '5min' } };
   const fleet = await startFleet({ controllers: 1, brokers: 2, settings });
   for (const [name, id] of Object.entries({ up: 1, down: 2 }))
-    await fleet.client.admin.createTopic(name, { assignments: [[id]] });
+    await fleet.client.admin.topics.create(name, { assignments: [[id]] });
   using kafka = await connectWire(fleet.url);
   const { producerId } = await kafka.call(InitProducerId, { transactionalId: null }, 4);
   await fleet.broker(2).kill();
@@ -35,7 +35,7 @@ test('a gateway that stops ends them', async () => {
 test('they are not stored long afterward', async () => {
   await using fleet = await startRetrying();
   for (let second = 0; second < 20; second++) {
-    await fleet.client.admin.describeTopic('up');
+    await fleet.client.admin.topics.describe('up');
     fleet.clock.advance(1_000);
   }
   await fleet.broker(2).start();

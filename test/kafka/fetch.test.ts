@@ -21,7 +21,7 @@ const kilobytes = (count, options = {}) =>
 
 /** Writes the batches to every partition of a new topic, and returns a consumer that always asks in the same order. */
 async function consumerOf(topic, count, batches) {
-  await fleet.client.admin.createTopic(topic, { partitions: count });
+  await fleet.client.admin.topics.create(topic, { partitions: count });
   const kafka = await connectWire(fleet.url);
   for (const records of batches) {
     const topicData = [{ name: topic, partitionData: range(count, (index) => ({ index, records })) }];
@@ -71,7 +71,7 @@ test("batches that were compressed are split to fit the consumer's limit", async
 
 test('kafka.fetch-compression=zstd uses gzip for a client that cannot read zstd', async () => {
   await using compressing = await start({ 'kafka.fetch-compression': 'zstd' });
-  await compressing.client.admin.createTopic('text', { partitions: 1 });
+  await compressing.client.admin.topics.create('text', { partitions: 1 });
   using kafka = await connectWire(compressing.url);
   const value = 'text '.repeat(10_000);
   await kafka.produce('text', [{ value }]);

@@ -15,7 +15,7 @@ const fleet = stack.use(
 const extras = await Promise.all([2, 3].map((id) => extraGateway(fleet, stack, id)));
 const ports = [Number(new URL(fleet.url).port), ...extras.map(({ listeners }) => listeners.client.port)];
 const wires = await Promise.all(ports.map(async (port) => stack.use(await connectWire(`http://127.0.0.1:${port}`))));
-await fleet.client.admin.createTopic('t', { partitions: 60 });
+await fleet.client.admin.topics.create('t', { partitions: 60 });
 
 /** Resolves with the port of each partition's leader, once this gateway shows exactly these. */
 function leadersAt(wire, wanted) {

@@ -52,7 +52,7 @@ test('--quiet-for waits for members that have never committed, and a plain run w
   await using consumers = new AsyncDisposableStack();
   const members = [];
   for (const topic of names) {
-    await source.client.admin.createTopic(topic);
+    await source.client.admin.topics.create(topic);
     await producer.send(topic, 'first');
     const member = consumers.use(
       source.client.consumer({ topic, group: `of-${topic}`, from: 'earliest', commit: 'manual' }),
@@ -75,7 +75,7 @@ test('--quiet-for waits for members that have never committed, and a plain run w
 });
 
 test('late records are named, and appended once beside new ones, without those of aborted or open transactions', async () => {
-  await source.client.admin.createTopic('paid');
+  await source.client.admin.topics.create('paid');
   await using producer = source.client.transactionalProducer({ transactionalId: 'payer' });
   const commit = (value, partition = 0) => producer.transaction((each) => each.send('paid', value, { partition }));
   await commit('early');
@@ -102,7 +102,7 @@ test('late records are named, and appended once beside new ones, without those o
   assert.deepEqual([await append(), await append()], [1, 0]);
   assert.deepEqual(await valuesOf('paid'), ['early', 'new 1', 'new 2', 'new 3', 'late', 'later']);
 
-  await source.client.admin.addPartitions('paid', 2);
+  await source.client.admin.topics.addPartitions('paid', 2);
   await commandsFor(source.url).succeed(['produce', 'paid', '--partition', '1'], 'elsewhere\n');
   assert.deepEqual([await append('--dry-run'), await append()], [1, 1]);
   assert.equal((await recordsOf('paid')).filter(({ partition }) => partition === 1).length, 1);
@@ -122,7 +122,7 @@ test('neither a leader that fails before it has stored its position, nor concurr
   assert.match((await execute(scripted('once', '--append-late'))).err, /the leader has failed/);
   failing.mock.restore();
   assert.deepEqual(await valuesOf('once'), ['0', '1', '2']);
-  const leader = target.broker((await admin.describeTopic('once')).topic.partitions[0].leaderId);
+  const leader = target.broker((await admin.topics.describe('once')).topic.partitions[0].leaderId);
   await leader.kill();
   await leader.start();
   await Promise.all([succeed(scripted('once', '--append-late')), succeed(scripted('once', '--append-late'))]);

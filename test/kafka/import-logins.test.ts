@@ -180,6 +180,6 @@ test('the script of --print-acls passes through a shell, and creates the same ru
     tls: { ca: security.ca },
     auth: { username: 'mover', password: 'us3r-secret' },
   });
-  await assert.rejects(mover.admin.describeTopic('orders'), { code: 'UNAUTHORIZED' });
+  await assert.rejects(mover.admin.topics.describe('orders'), { code: 'UNAUTHORIZED' });
   assert.equal((await Array.fromAsync(mover.consumer({ topic: 'orders', from: 'earliest', until: 'end' }))).length, 1);
 });

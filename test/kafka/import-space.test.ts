@@ -42,7 +42,7 @@ test('the dry run warns, and the import pauses while other topics can be written
   execFileSync('mount', ['-o', 'remount,size=200m', small]);
   assert.equal(await importing, 0, terminal.err());
   const leaders = ['first', 'second'].map(
-    async (name) => (await fleet.client.admin.describeTopic(name)).topic.partitions[0].leaderId,
+    async (name) => (await fleet.client.admin.topics.describe(name)).topic.partitions[0].leaderId,
   );
   assert.deepEqual((await Promise.all(leaders)).sort(), [1, 2]);
 });

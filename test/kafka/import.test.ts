@@ -48,9 +48,9 @@ async function recordsOf(wire, topic, start = 0) {
 test('records, settings and groups arrive at the same offsets, and a backup restores them', async () => {
   const { admin } = source.client;
   await admin.clusterConfig.alter({ set: { 'retention.ms': '-1' } });
-  await admin.createTopic('a-plain', { partitions: 2 });
-  await admin.createTopic('a-stamped', { config: { 'message.timestamp.type': 'LogAppendTime' } });
-  await admin.createTopic('a-emptied');
+  await admin.topics.create('a-plain', { partitions: 2 });
+  await admin.topics.create('a-stamped', { config: { 'message.timestamp.type': 'LogAppendTime' } });
+  await admin.topics.create('a-emptied');
   const headers = [
     ['h', null],
     ['h', Buffer.from('x')],
@@ -75,7 +75,7 @@ test('records, settings and groups arrive at the same offsets, and a backup rest
 
   const plan = await succeed(importing('-t', 'a-*', '--dry-run'));
   assert.match(plan, /a-plain +2 +1 +3 .*billing +1.*all topics: the brokers' default retention.ms=-1/s);
-  assert.deepEqual(await target.client.admin.listTopics(), []);
+  assert.deepEqual(await target.client.admin.topics.list(), []);
   const report = JSON.parse(await succeed(importing('-t', 'a-*', '-r', '2', '-o', 'json')));
   assert.equal(report.copiedRecords, 7);
   assert.deepEqual(report.topics[0].partitions, [{ partition: 0, startOffset: '4', endOffset: '4' }]);
@@ -94,7 +94,7 @@ test('records, settings and groups arrive at the same offsets, and a backup rest
 });
 
 test('an open transaction keeps the topics closed, and a second command finishes what --follow has copied', async () => {
-  await source.client.admin.createTopic('b-paid');
+  await source.client.admin.topics.create('b-paid');
   await using producer = source.client.transactionalProducer({ transactionalId: 'payer' });
   await producer.transaction((transaction) => transaction.send('b-paid', 'kept'));
   const aborted = producer.transaction(async (transaction) => {
@@ -112,20 +112,20 @@ test('an open transaction keeps the topics closed, and a second command finishes
   const terminal = testTerminal({ url: target.url });
   const following = run(terminal, importing('-t', 'b-*', '--follow'));
   await waitFor('it has caught up', () => terminal.err().includes('following Kafka'));
-  await source.client.admin.createTopic('b-later');
-  await source.client.admin.addPartitions('b-paid', 2);
+  await source.client.admin.topics.create('b-later');
+  await source.client.admin.topics.addPartitions('b-paid', 2);
   await waitFor('it has found the topic', () => terminal.err().includes('adding the new topic b-later'));
   await from.produce('b-paid', [{ value: 'last' }]);
   await succeed(importing('-t', 'b-*'));
   assert.equal(await following, 0, terminal.err());
   const copied = (await recordsOf(to, 'b-paid')).map(({ offset, value }) => `${offset} ${value}`);
   assert.deepEqual(copied, ['0 kept', '4 last']);
-  assert.equal((await target.client.admin.describeTopic('b-paid')).topic.partitions.length, 2);
+  assert.equal((await target.client.admin.topics.describe('b-paid')).topic.partitions.length, 2);
 });
 
 test('a tiered topic is compared and opened although its records have moved to the store', async () => {
   const config = { 'segment.bytes': '4096', 'retention.ms': '-1' };
-  await source.client.admin.createTopic('c-tiered', { config });
+  await source.client.admin.topics.create('c-tiered', { config });
   for (let index = 0; index < 4; index++)
     await from.produce('c-tiered', [{ value: 'v'.repeat(70_000), timestampMs: 1e12 }]);
   const terminal = testTerminal({ url: target.url });
@@ -134,7 +134,7 @@ test('a tiered topic is compared and opened although its records have moved to t
   terminal.interrupt();
   await following;
   const { admin } = target.client;
-  await admin.alterTopicConfig('c-tiered', { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
+  await admin.topics.configure('c-tiered', { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
   await waitFor('all records are in the store', async () => {
     const [usage] = (await admin.metrics.topics()).topics.filter(({ topic }) => topic === 'c-tiered');
     return usage?.remoteBytes > 280_000;

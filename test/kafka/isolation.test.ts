@@ -22,7 +22,7 @@ after(async () => {
   kafka[Symbol.dispose]();
   await fleet[Symbol.asyncDispose]();
 });
-const place = (name, replicas) => fleet.client.admin.createTopic(name, { assignments: [replicas] });
+const place = (name, replicas) => fleet.client.admin.topics.create(name, { assignments: [replicas] });
 await Promise.all([place('healthy', [1]), place('ill', [2]), place('mirrored', [1, 2])]);
 
 /** Its timeout is longer than the test's, so it fails the test if it waits for that. */

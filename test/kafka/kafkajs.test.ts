@@ -135,7 +135,7 @@ test("the broker's settings include the advertised address", async () => {
 });
 
 test('an idempotent producer loses nothing after a send that was partly refused', async () => {
-  await fleet.client.admin.createTopic('partly', { partitions: 2, config: { 'max.message.bytes': '2048' } });
+  await fleet.client.admin.topics.create('partly', { partitions: 2, config: { 'max.message.bytes': '2048' } });
   const producer = await producerOf({ idempotent: true });
   const send = (...values) =>
     producer.send({ topic: 'partly', messages: values.map((value, partition) => ({ value, partition })) });

@@ -30,7 +30,7 @@ after(() => fleet[Symbol.asyncDispose]());
 /** The topic, the group and the transactional ID all have this name. */
 const name = 'wide';
 const partitions = Array.from({ length: 100 }, (_, partition) => ({ topic: name, partition }));
-await fleet.client.admin.createTopic(name, { partitions: partitions.length });
+await fleet.client.admin.topics.create(name, { partitions: partitions.length });
 const tokenOf = async (...grants) => (await fleet.client.createToken({ scope: grants.map(grantOf) })).token;
 const guest = await tokenOf('DESCRIBE topic other');
 const member = await tokenOf('READ topic wide', 'WRITE topic wide', 'READ group wide', 'WRITE transactional_id wide');

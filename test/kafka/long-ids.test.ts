@@ -38,7 +38,7 @@ test('long IDs need metadata.version 24, and may then have 1,024 bytes', async (
   await using fleet = await startFleet({ controllers: 1, brokers: 1, storage, settings: releaseSettings });
   const { admin } = fleet.client;
   await admin.features.update({ levels: { 'metadata.version': 23 } });
-  await admin.createTopic('events', { partitions: 1 });
+  await admin.topics.create('events', { partitions: 1 });
   using kafka = await connectWire(fleet.url);
   const refused = ['INVALID_GROUP_ID', 'INVALID_REQUEST'];
   const untilAccepted = (id) =>
@@ -60,7 +60,7 @@ test('a transaction with the longest IDs commits records and offsets, which surv
   const groupId = 'ä'.repeat(512);
   {
     await using fleet = await startFleet(options);
-    await fleet.client.admin.createTopic('events', { partitions: 1 });
+    await fleet.client.admin.topics.create('events', { partitions: 1 });
     using kafka = await connectWire(fleet.url);
     const { producerId, producerEpoch } = await initialize(kafka, transactionalId);
     const producer = { transactionalId, producerId, producerEpoch };
@@ -82,7 +82,7 @@ test('a transaction with the longest IDs commits records and offsets, which surv
 
 test('Pull continues from the cursor of a group with the longest ID', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 1 });
-  await fleet.client.admin.createTopic('events', { partitions: 1 });
+  await fleet.client.admin.topics.create('events', { partitions: 1 });
   async function pull(fields) {
     const body = JSON.stringify({ topic: 'events', group: 'g'.repeat(1_024), ...fields });
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };

@@ -16,7 +16,7 @@ after(() => stack.disposeAsync());
 const flags = { broker: ['--groups.partitions=1'] };
 const fleet = stack.use(await startTestFleet({ controllers: 1, brokers: 1, inMemory: true, flags }));
 const { admin } = fleet.client;
-await admin.createTopic('orders', { partitions: 2 });
+await admin.topics.create('orders', { partitions: 2 });
 for (const value of ['a', 'b', 'c']) await fleet.client.producer().send('orders', value, { partition: 0 });
 await admin.groups.reset('archive', 'earliest', { partitions: [{ topic: 'orders', partition: 0 }] });
 

@@ -34,7 +34,7 @@ after(async () => {
 });
 
 const create = (name, config = {}) =>
-  fleet.client.admin.createTopic(name, { partitions: 1, config: { 'retention.ms': '-1', ...config } });
+  fleet.client.admin.topics.create(name, { partitions: 1, config: { 'retention.ms': '-1', ...config } });
 const valuesOf = (...values) => values.map((value) => ({ value }));
 
 test("the broker's min.insync.replicas agrees with the one listed broker, and a topic's with its replicas", async () => {
@@ -129,7 +129,7 @@ test('a producer continues in a recreated topic, but no batch overtakes one that
   const producer = await kafka.call(InitProducerId, { transactionalId: null });
   const write = (baseSequence) => kafka.produce('reborn', valuesOf(`v${baseSequence}`), { ...producer, baseSequence });
   assert.equal(await write(0), 0);
-  await fleet.client.admin.deleteTopic('reborn');
+  await fleet.client.admin.topics.delete('reborn');
   assert.equal(await write(1), 'UNKNOWN_TOPIC_OR_PARTITION');
   await create('reborn');
   assert.equal(await write(2), 'NOT_LEADER_OR_FOLLOWER');
@@ -232,7 +232,7 @@ test('a fetch waits for records, and by topic ID never returns those of a recrea
         .partitions[0],
     );
   assert.equal(await byId(), 'NONE');
-  await fleet.client.admin.deleteTopic('polled');
+  await fleet.client.admin.topics.delete('polled');
   await create('polled');
   assert.equal(await byId(), 'UNKNOWN_TOPIC_ID');
 });
@@ -320,8 +320,8 @@ test('clients that announce large requests and stall do not hold up others, whos
 });
 
 test('a partition without a leader is refused without waiting for one', async () => {
-  await fleet.client.admin.createTopic('offline', { assignments: [[3]] });
-  await fleet.client.admin.createTopic('online', { assignments: [[1]] });
+  await fleet.client.admin.topics.create('offline', { assignments: [[3]] });
+  await fleet.client.admin.topics.create('online', { assignments: [[1]] });
   await fleet.broker(3).kill();
   await fleet.waitForActiveBrokers(2);
   const names = ['offline', 'online'];

@@ -53,7 +53,7 @@ test('storage settings are reported back, are shown to have no effect, and can b
   const described = await describe('tuned');
   assert.deepEqual(ownOf(described), settings);
   assert.match(described.configs.find(({ name }) => name === 'compression.type').documentation, /^no effect/);
-  const noted = (await admin.describeTopic('tuned')).config.filter(({ note }) => note.startsWith('no effect'));
+  const noted = (await admin.topics.describe('tuned')).config.filter(({ note }) => note.startsWith('no effect'));
   assert.deepEqual(
     noted.map(({ name }) => name),
     Object.keys(settings).sort(),
@@ -167,7 +167,7 @@ test('num.partitions applies wherever a Kafka client gives no count', async () =
 test('a refusal without settings does not prevent automatic creation', async () => {
   assert.equal(errorOf(await create('three', {}, { replicationFactor: 3 })), 'INVALID_REPLICATION_FACTOR');
   assert.equal(errorOf(await create('zero', {}, { numPartitions: 0 })), 'INVALID_PARTITIONS');
-  await assert.rejects(admin.createTopic('native-three', { replicationFactor: 3 }));
+  await assert.rejects(admin.topics.create('native-three', { replicationFactor: 3 }));
   for (const name of ['three', 'zero', 'native-three']) assert.equal(errorOf(await use(name)), 'NONE', name);
 });
 
@@ -176,7 +176,7 @@ test('internal topics, and those that were refused with settings, are not create
   await create('misspelled', misspelled);
   await create('empty', { 'retention.ms': '-1' }, { numPartitions: 0 });
   await create('wide', { 'retention.ms': '-1' }, { replicationFactor: 3 });
-  await assert.rejects(admin.createTopic('native', { config: misspelled }));
+  await assert.rejects(admin.topics.create('native', { config: misspelled }));
   const assertMissing = async () => {
     for (const name of ['misspelled', 'empty', 'wide', 'native', '__consumer_offsets', '__transactions']) {
       assert.equal(errorOf(await use(name)), 'UNKNOWN_TOPIC_OR_PARTITION', name);
@@ -196,8 +196,8 @@ test('internal topics, and those that were refused with settings, are not create
   await create('tried', misspelled, { validateOnly: true });
   assert.equal(errorOf(await use('tried')), 'NONE');
   await create('corrected', misspelled);
-  await admin.createTopic('corrected');
-  await admin.deleteTopic('corrected');
+  await admin.topics.create('corrected');
+  await admin.topics.delete('corrected');
   assert.equal(errorOf(await use('corrected')), 'NONE');
 
   await fleet.controller(1).stop();

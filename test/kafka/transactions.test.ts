@@ -26,7 +26,7 @@ after(async () => {
 
 /** A producer that writes to the topic with its own name. */
 async function producerOf(name, { keepsEpoch, transactionTimeoutMs = 60_000 }) {
-  await fleet.client.admin.createTopic(name, { partitions: 1, ifNotExists: true });
+  await fleet.client.admin.topics.create(name, { partitions: 1, ifNotExists: true });
   const self = { transactionalId: name, producerId: -1n, producerEpoch: -1 };
   let sequence = 0;
   const adopt = ({ producerId, producerEpoch }) => {

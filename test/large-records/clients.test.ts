@@ -23,7 +23,7 @@ const broker = { 'groups.partitions': 1, 'transactions.partitions': 1 };
 const start = async (gateway) =>
   stack.use(await startFleet({ controllers: 1, brokers: 1, settings: { broker, gateway } }));
 const [plain, wide] = [await start({}), await start(raised)];
-const create = ({ client }, name, config = large) => client.admin.createTopic(name, { partitions: 1, config });
+const create = ({ client }, name, config = large) => client.admin.topics.create(name, { partitions: 1, config });
 const named = /(offsets 1 to|offset) 1 of .*raise the gateway's limits\.message-bytes to 16 MiB/;
 
 /** Writes a large record between two small ones, through Kafka's protocol. */
@@ -232,9 +232,9 @@ test('a queue keeps its limits, whatever the defaults for topics are', async () 
   const { admin } = wide.client;
   await admin.clusterConfig.alter({ set: large });
   await admin.queues.create('jobs');
-  await admin.createTopic('inherits');
+  await admin.topics.create('inherits');
   const limitOf = async (name) =>
-    Number((await admin.describeTopic(name)).config.find((each) => each.name === 'max.message.bytes').value);
+    Number((await admin.topics.describe(name)).config.find((each) => each.name === 'max.message.bytes').value);
   assert.deepEqual([await limitOf('jobs'), await limitOf('inherits')], [3 * mib, 15 * mib]);
   const headers = Array(1_001).fill(['h', '']);
   await assert.rejects(wide.client.producer().send('jobs', 'x', { headers }), { message: /limit is 1000/ });

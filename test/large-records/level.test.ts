@@ -21,8 +21,9 @@ test('large records and many headers need the level', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 1, storage, settings: releaseSettings });
   const { admin } = fleet.client;
   await admin.features.update({ levels: { 'metadata.version': 23 } });
-  await admin.createTopic('rows', { partitions: 1, config: large });
-  const limit = async () => (await admin.describeTopic('rows')).config.find(({ name }) => name === 'max.message.bytes');
+  await admin.topics.create('rows', { partitions: 1, config: large });
+  const limit = async () =>
+    (await admin.topics.describe('rows')).config.find(({ name }) => name === 'max.message.bytes');
   using wire = await connectWire(fleet.url);
   const headers = Array(1_001).fill(['h', '']);
   const writeLarge = () => wire.produce('rows', [{ value: textOf('row', 5 * mib) }]);
@@ -34,7 +35,7 @@ test('large records and many headers need the level', async () => {
   await admin.features.update({ levels: { 'metadata.version': 24 } });
   await waitFor('many headers', async () => (await writeHeaders()) === 0);
   assert.equal(await writeLarge(), 'MESSAGE_TOO_LARGE');
-  await admin.alterTopicConfig('rows', { set: large });
+  await admin.topics.configure('rows', { set: large });
   assert.equal((await limit()).value, String(15 * mib));
   await waitFor('a large record', async () => (await writeLarge()) === 1);
 });

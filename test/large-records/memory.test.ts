@@ -69,7 +69,7 @@ async function runClients(url) {
   const topics = Object.keys(writers).flatMap((kind) =>
     Array.from({ length: clientsPerKind }, (_, index) => ({ kind, name: `${kind}-${index}` })),
   );
-  for (const { name } of topics) await client.admin.createTopic(name, { partitions: 1, config: large });
+  for (const { name } of topics) await client.admin.topics.create(name, { partitions: 1, config: large });
   await Promise.all(topics.map(({ kind, name }) => writers[kind]({ url }, name)));
   for (const read of Object.values(readers)) {
     const values = await Promise.all(topics.map(({ name }) => read({ url, client }, name)));

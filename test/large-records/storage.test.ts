@@ -24,7 +24,7 @@ async function assertStored({ url }, expected = values) {
 
 test('a follower catches up with them, and then serves them alone', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 3, topics: topics() });
-  const partition = async () => (await fleet.client.admin.describeTopic(topic)).topic.partitions[0];
+  const partition = async () => (await fleet.client.admin.topics.describe(topic)).topic.partitions[0];
   const { leaderId, replicas } = await partition();
   const [lateId, otherId] = replicas.filter((id) => id !== leaderId);
   await fleet.broker(lateId).stop();

@@ -24,7 +24,7 @@ const connectAs = (auth) => connect({ url: cluster.urls.gateway, tls: { ca }, au
 const client = await connectAs({ username, password });
 const producer = client.producer();
 const topic = 'events';
-await client.admin.createTopic(topic, { partitions: 1 });
+await client.admin.topics.create(topic, { partitions: 1 });
 await producer.send(topic, 'first', { key: 'a' });
 
 after(async () => {
@@ -62,7 +62,7 @@ test('one load runs, and the next waits', async () => {
 });
 
 test('large writes beyond the floor are retried', async () => {
-  await client.admin.createTopic('bulk', { partitions: 16 });
+  await client.admin.topics.create('bulk', { partitions: 16 });
   const records = Array.from({ length: 16 }, (_, partition) => ({
     topic: 'bulk',
     partition,

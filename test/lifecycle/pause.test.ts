@@ -108,12 +108,12 @@ function signalAll(signal: NodeJS.Signals): void {
 }
 
 test('no timeout counts a pause of the cluster, and each still runs out afterwards', async (t) => {
-  for (const name of [topic, 'ledger']) await admin.createTopic(name, { partitions: 1, replicationFactor: 2 });
+  for (const name of [topic, 'ledger']) await admin.topics.create(name, { partitions: 1, replicationFactor: 2 });
   await messages.publish({ topic, messages: [{ text: 'order' }] });
   // The first calls create the coordinators' topics, which must not use up the timeouts.
   await messages.pull({ topic, group: 'first' });
   await openTransaction('first', 1_000);
-  const { partitions } = await admin.describeTopic(topic);
+  const { partitions } = await admin.topics.describe(topic);
   const probes = await Promise.all(
     Object.entries(subjects).map(async ([name, start]) => [name, await start()] as const),
   );
@@ -122,7 +122,7 @@ test('no timeout counts a pause of the cluster, and each still runs out afterwar
     partitions: [{ topicPartition: { topic, partition: 0 }, fetchOffset: 1n }],
     maxWait: { seconds: 2n },
   });
-  await admin.describeTopic(topic);
+  await admin.topics.describe(topic);
 
   signalAll('SIGSTOP');
   await sleep(timeoutMs + 1_000).finally(() => signalAll('SIGCONT'));
@@ -135,7 +135,7 @@ test('no timeout counts a pause of the cluster, and each still runs out afterwar
   await waitFor('a later timeout', async () => !(await isOpen()), { intervalMs: 100 });
   for (const [name, exists] of probes) await t.test(`${name} survives`, async () => assert.ok(await exists()));
   await t.test('no broker is fenced or leaves the ISR', async () => {
-    assert.deepEqual((await admin.describeTopic(topic)).partitions, partitions);
+    assert.deepEqual((await admin.topics.describe(topic)).partitions, partitions);
   });
   for (const [name, exists] of probes)
     await waitFor(`the end of ${name}`, async () => !(await exists()), { intervalMs: 200 });

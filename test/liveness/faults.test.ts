@@ -121,7 +121,7 @@ test('a failover of each coordinator, while connections are cut', async () => {
   const proxy = stack.use(await startProxy(url));
   const survivors = await start(stack, { subject: { url: proxy.url } }, directly);
   for (const topic of ['__groups', '__queues~state']) {
-    const [{ leaderId }] = (await admin.describeTopic(topic)).topic.partitions;
+    const [{ leaderId }] = (await admin.topics.describe(topic)).topic.partitions;
     proxy.cut();
     await processes.kill('broker', leaderId);
     await fleet.waitForActiveBrokers(2);

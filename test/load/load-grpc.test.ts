@@ -31,7 +31,7 @@ after(async () => {
 async function newLoad(format: string, text) {
   const input = Buffer.from(text);
   const header = { topic: `topic-${++topics}`, format, load_id: 'file' };
-  await fleet.client.admin.createTopic(header.topic, { partitions: 2 });
+  await fleet.client.admin.topics.create(header.topic, { partitions: 2 });
   // A plain gRPC client does not retry, so the broker must already know the topic.
   await fleet.client.admin.listOffsets(header.topic, 'latest');
   const chunkOf = (position: number, end?: number) => {

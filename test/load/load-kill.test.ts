@@ -33,7 +33,7 @@ test('each record is stored once although gateways and the loader are killed', a
   const urls = `${fleet.url},http://127.0.0.1:${spare.listeners.client.port}`;
   await using direct = await connect({ brokers: fleet.brokers });
   // With small batches a chunk takes many writes, so a kill at the sight of new records lands between two of them.
-  await fleet.client.admin.createTopic('orders', { partitions: 3, config: { 'max.message.bytes': '16384' } });
+  await fleet.client.admin.topics.create('orders', { partitions: 3, config: { 'max.message.bytes': '16384' } });
   const lines = jsonLines(150_000);
   const file = join(processes.dataFolder, 'orders.ndjson');
   writeFileSync(file, bytesOf(lines));
@@ -60,7 +60,7 @@ test('each record is stored once although gateways and the loader are killed', a
   assert.deepEqual(await first.exit, [null, 'SIGKILL']);
 
   await processes.restart('gateway', 1);
-  await fleet.client.admin.addPartitions('orders', 4);
+  await fleet.client.admin.topics.addPartitions('orders', 4);
   const second = startLoader();
   await whenStored(90_000);
   second.child.kill('SIGKILL');

@@ -23,7 +23,7 @@ after(() => fleet[Symbol.asyncDispose]());
 
 async function newTopic(options = {}) {
   const name = `topic-${++topics}`;
-  await fleet.client.admin.createTopic(name, { partitions: 3, ...options });
+  await fleet.client.admin.topics.create(name, { partitions: 3, ...options });
   return name;
 }
 
@@ -63,8 +63,8 @@ test('a different input or format under the same ID is refused', async () => {
   await load(topic, ['1\n2\n3\n4']);
   await assertLoaded(fleet.client, topic, ['1', '2', '3', '4']);
 
-  await fleet.client.admin.deleteTopic(topic);
-  await fleet.client.admin.createTopic(topic);
+  await fleet.client.admin.topics.delete(topic);
+  await fleet.client.admin.topics.create(topic);
   assert.equal((await load(topic, ['7'])).records, 1);
 });
 
@@ -246,7 +246,7 @@ test('unusable arguments are refused by name', async () => {
 async function interruptedLoad(lines) {
   // Small batches make the write take several rounds.
   const topic = await newTopic({ config: { 'max.message.bytes': '16384' } });
-  const groupId = `__load.${(await fleet.client.admin.describeTopic(topic)).topic.topicId}:file`;
+  const groupId = `__load.${(await fleet.client.admin.topics.describe(topic)).topic.topicId}:file`;
   await load(topic, bytesOf(lines));
   let metadata: string | undefined;
   for await (const { key, value } of fleet.client.consumer({ topic: '__groups', from: 'earliest', until: 'end' })) {
@@ -264,8 +264,8 @@ async function interruptedLoad(lines) {
 test('an interrupted write is replayed for 23 hours, whatever has changed, and is refused after that', async () => {
   const lines = jsonLines(5_000);
   const [soon, late] = [await interruptedLoad(lines), await interruptedLoad(lines)];
-  await fleet.client.admin.addPartitions(soon, 5);
-  await fleet.client.admin.alterTopicConfig(soon, { set: { 'max.message.bytes': '1048576' } });
+  await fleet.client.admin.topics.addPartitions(soon, 5);
+  await fleet.client.admin.topics.configure(soon, { set: { 'max.message.bytes': '1048576' } });
   fleet.clock.advance(22 * hour);
   await assert.rejects(load(soon, bytesOf(lines.with(9, '9'))), {
     message: /lines 1 to 5000, which may be partly stored/,

@@ -98,7 +98,7 @@ test('every request that a browser sends without a preflight is refused', async 
 
 test('a record of the maximum size can be pulled as JSON, even if every byte is escaped', async () => {
   const [topic, bytes] = ['large', 3 * 1024 * 1024];
-  await fleet.client.admin.createTopic(topic, { partitions: 1, config: { 'max.message.bytes': String(bytes) } });
+  await fleet.client.admin.topics.create(topic, { partitions: 1, config: { 'max.message.bytes': String(bytes) } });
   const text = '\x01'.repeat(bytes - 100);
   await createClient(MessageService, app.gateway.transport).publish({ topic, messages: [{ text }] });
   for (const headers of Object.values(paths)) {
@@ -188,7 +188,7 @@ test('a member that loses READ while it waits gets no message', async () => {
 
 test('a grant on one partition allows publishing only to it, and no Pull', async () => {
   const topic = 'split';
-  await fleet.client.admin.createTopic(topic, { partitions: 2 });
+  await fleet.client.admin.topics.create(topic, { partitions: 2 });
   const user = await cluster.user('partial', 'READ topic split 0', 'WRITE topic split 0', 'READ group');
   const keyed = numbered(10, (n) => ({ key: `k${n}` }));
   assert.equal((await post(user, 'Publish', { topic, messages: keyed })).status, 403);

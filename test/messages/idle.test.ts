@@ -25,7 +25,7 @@ for (const level of [20, 21]) {
     const settings = { ...releaseSettings, broker: { ...releaseSettings.broker, 'groups.heartbeat-ms': 250 } };
     await using fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder: directory.path }, settings });
     await fleet.client.admin.features.update({ levels: { 'metadata.version': level } });
-    await fleet.client.admin.createTopic('quiet');
+    await fleet.client.admin.topics.create('quiet');
     await using stub = stubOf(fleet.url);
     const readers = Array.from({ length: 20 }, (_, n) => readerOf(stub, { topic: 'quiet', group: `g${n}` }));
     for (const reader of readers) await reader.pull();

@@ -18,7 +18,7 @@ const keyed = (length) => numbered(length, (n) => ({ key: `k${n}` }));
 
 let topics = 0;
 async function newTopic(config = {}, layout = { partitions: 4, replicationFactor: 1 }) {
-  return (await admin.createTopic(`t${++topics}`, { ...layout, config })).name;
+  return (await admin.topics.create(`t${++topics}`, { ...layout, config })).name;
 }
 
 test('a table sees published keys, empty values and tombstones', async () => {

@@ -26,7 +26,7 @@ let topics = 0;
 /** Returns a request for a new topic and a group of the same name. */
 async function newTopic(count, partitions = 1) {
   const topic = `t${++topics}`;
-  await admin.createTopic(topic, { assignments: Array.from({ length: partitions }, (_, n) => [1 + (n % 3)]) });
+  await admin.topics.create(topic, { assignments: Array.from({ length: partitions }, (_, n) => [1 + (n % 3)]) });
   await fill(topic, count, partitions);
   return { topic, group: topic };
 }
@@ -72,7 +72,7 @@ test('partitions take turns, and new ones are read in full', async () => {
   assert.deepEqual(await reader.until(8), ['0', '3', '1', '4', '2', '5', '6', '9']);
   const latest = readerOf(stub, { topic, start: Start.LATEST });
   await latest.pull();
-  await admin.addPartitions(topic, 4);
+  await admin.topics.addPartitions(topic, 4);
   await client.append(topic, 3, [{ value: 'new' }], { expectedOffset: 0 });
   assert.deepEqual(await latest.until(1), ['new']);
 });
@@ -156,8 +156,8 @@ test('a bad request or cursor is refused, and commits nothing', async () => {
     await assert.rejects(stub.pull({ ...request, cursor, ...change }), { code: 'INVALID_REQUEST', message });
   }
   assert.deepEqual(Object.values(await offsetsOf(client, request.group)), [0]);
-  await admin.deleteTopic(request.topic);
-  await admin.createTopic(request.topic);
+  await admin.topics.delete(request.topic);
+  await admin.topics.create(request.topic);
   await assert.rejects(stub.pull({ ...request, cursor }), { code: 'TOPIC_NOT_FOUND', message: /without a cursor/ });
 });
 
@@ -268,8 +268,8 @@ test('a member leaves when its topic is deleted or recreated', async () => {
   ]) {
     const request = await newTopic(1);
     const { cursor } = await stub.pull(request);
-    await admin.deleteTopic(request.topic);
-    if (isRecreated) await admin.createTopic(request.topic);
+    await admin.topics.delete(request.topic);
+    if (isRecreated) await admin.topics.create(request.topic);
     if (!leave) await assert.rejects(stub.pull({ ...request, cursor }), { code: 'TOPIC_NOT_FOUND' });
     else
       for (const _ of [1, 2]) assert.match((await stub.pull({ ...request, cursor, leave })).warnings[0], /was deleted/);

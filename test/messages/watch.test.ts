@@ -53,7 +53,7 @@ async function send(topic, key, ...texts) {
 }
 
 test('a feed starts with the last messages, follows new ones, and resumes from its cursor', async () => {
-  await admin.createTopic('chat', { partitions: 3, config: { erasable: true } });
+  await admin.topics.create('chat', { partitions: 3, config: { erasable: true } });
   await send('chat', 'a', 'a1', 'a2');
   await send('chat', 'other', 'hidden');
   await send('chat', 'ü', 'b1');
@@ -79,17 +79,17 @@ test('a feed starts with the last messages, follows new ones, and resumes from i
 });
 
 test('a feed of a whole topic has messages without keys, and those of new partitions', async () => {
-  await admin.createTopic('news', { partitions: 1 });
+  await admin.topics.create('news', { partitions: 1 });
   await send('news', undefined, 'old', 'recent');
   using stream = watch([{ topic: 'news', allKeys: true, last: 1 }]);
   assert.deepEqual(await stream.texts(1), ['recent']);
-  await admin.addPartitions('news', 2);
+  await admin.topics.addPartitions('news', 2);
   await client.producer().send('news', 'elsewhere', { partition: 1 });
   assert.deepEqual(await stream.texts(1), ['elsewhere']);
 });
 
 test('a feed of a whole topic resumes from a cursor whose messages the gateway has not cached', async () => {
-  await admin.createTopic('cold', { partitions: 1, config: { erasable: true } });
+  await admin.topics.create('cold', { partitions: 1, config: { erasable: true } });
   const feed = { topic: 'cold', allKeys: true };
   const { newer } = await stub.history({ topic: 'cold' });
   await send('cold', undefined, 'first');
@@ -102,7 +102,7 @@ test('a feed of a whole topic resumes from a cursor whose messages the gateway h
 });
 
 test("a feed's failure is the call's status, unless the others are to continue", async () => {
-  await admin.createTopic('fails', { partitions: 1 });
+  await admin.topics.create('fails', { partitions: 1 });
   const good = { topic: 'fails', keys: ['k'] };
   using start = watch([good]);
   const { cursor } = await start.next();
@@ -130,12 +130,12 @@ test("a feed's failure is the call's status, unless the others are to continue",
   );
   await send('fails', 'k', 'three');
   assert.deepEqual(await stream.texts(1), ['three']);
-  await admin.deleteTopic('fails');
+  await admin.topics.delete('fails');
   assert.equal((await stream.rest()).at(-1).error.code, 'TOPIC_NOT_FOUND');
 });
 
 test('long polls end with their news, and together return every message once', async () => {
-  await admin.createTopic('polled', { partitions: 2 });
+  await admin.topics.create('polled', { partitions: 2 });
   const feed = { topic: 'polled', keyPrefixes: ['r'] };
   let { cursor } = (await watch([feed], { wait: wait(30) }).rest()).at(-1);
   const sent = Array.from({ length: 3_000 }, (_, index) => String(index).padEnd(1_000));
@@ -152,7 +152,7 @@ test('long polls end with their news, and together return every message once', a
 });
 
 test('the pages of History have every message once, also per key when they exceed a response', async () => {
-  await admin.createTopic('long', { partitions: 3 });
+  await admin.topics.create('long', { partitions: 3 });
   const keys = Array.from({ length: 300 }, (_, index) => `room-${index}`);
   for (const round of ['old', 'new'])
     await Promise.all(keys.map((key) => producer.send('long', `${key} ${round}`.padEnd(8_000), { key })));
@@ -179,7 +179,7 @@ test('the pages of History have every message once, also per key when they excee
 });
 
 async function createQueue(name, settings = {}) {
-  await admin.createTopic(`${name}-output`, { partitions: 3, config: { erasable: true } });
+  await admin.topics.create(`${name}-output`, { partitions: 3, config: { erasable: true } });
   await admin.queues.create(name, { streamTopic: `${name}-output`, keepResultsMs: 600_000, ...settings });
   return client.queue(name);
 }
@@ -358,7 +358,7 @@ async function firstMessages(response) {
 }
 
 test('server-sent events resume by Last-Event-ID, and tell a browser when to stop', async () => {
-  await admin.createTopic('sse');
+  await admin.topics.create('sse');
   await send('sse', 'a b', 'one', 'two\n\nid: forged');
   const query = 'topic=sse&keys=a+b&last=1';
   const first = await firstMessages(await events(query));
@@ -381,9 +381,9 @@ test('server-sent events resume by Last-Event-ID, and tell a browser when to sto
 });
 
 test("JSON gets the same response from HTTP/2's fast path as from the Connect library over HTTP/1.1", async (t) => {
-  await admin.createTopic('json', { partitions: 1 });
+  await admin.topics.create('json', { partitions: 1 });
   await producer.send('json', 'é😀', { key: 'k' });
-  await admin.createTopic('json-large', { partitions: 1 });
+  await admin.topics.create('json-large', { partitions: 1 });
   await send('json-large', 'k', 'small', '"messages":[\n'.repeat(1_000), 'é'.repeat(10_000));
   const large = '"feeds":[{"topic":"json-large","keys":["k"],"last":3}],"wait":"1s"';
   const session = connectHttp2(fleet.url);
@@ -408,7 +408,7 @@ test("JSON gets the same response from HTTP/2's fast path as from the Connect li
 });
 
 test('server-sent events take the last ID from the URL, and can have heartbeats that clients report', async () => {
-  await admin.createTopic('sse-ids');
+  await admin.topics.create('sse-ids');
   await send('sse-ids', 'k', 'one');
   const { id } = await firstMessages(await events('topic=sse-ids&keys=k&last=1'));
   await send('sse-ids', 'k', 'two');
@@ -424,7 +424,7 @@ test('server-sent events take the last ID from the URL, and can have heartbeats 
 });
 
 test('a browser whose last event has passed the retention gets an error status when it reconnects', async () => {
-  await admin.createTopic('sse-expired');
+  await admin.topics.create('sse-expired');
   const { newer } = await stub.history({ topic: 'sse-expired' });
   await send('sse-expired', 'k', 'one', 'two');
   await admin.deleteRecords([{ topic: 'sse-expired', partition: 0, beforeOffset: 1 }]);
@@ -436,7 +436,7 @@ test('a browser whose last event has passed the retention gets an error status w
 
 test("the page that a key's visitors share is always what a search finds, through writes, erasures and deletions", async () => {
   const topic = 'shared-page';
-  await admin.createTopic(topic, { partitions: 2, config: { erasable: true } });
+  await admin.topics.create(topic, { partitions: 2, config: { erasable: true } });
   const written = [];
   async function write(count, partition) {
     for (let index = 0; index < count; index++) {
@@ -454,7 +454,7 @@ test("the page that a key's visitors share is always what a search finds, throug
     () => write(1, 1),
     () => write(9, 1),
     () => admin.deleteRecords([{ topic, partition: 1, beforeOffset: written.at(-2).offset }]),
-    () => admin.addPartitions(topic, 3),
+    () => admin.topics.addPartitions(topic, 3),
     () => write(1, 2),
     () => admin.erase(topic, { key: 'k' }),
   ];

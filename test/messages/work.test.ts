@@ -81,7 +81,7 @@ test('a cursor completes the jobs that are not listed, and its retry gets the sa
 
 test('an invalid request completes nothing', async () => {
   const { work, states } = await queueOf('invalid', numbered(3));
-  await fleet.client.admin.createTopic('plain');
+  await fleet.client.admin.topics.create('plain');
   const { cursor } = await work({ maxJobs: 2 });
   const pulled = await stub.pull({ topic: 'plain', wait: {} });
   const ref = '0:0';

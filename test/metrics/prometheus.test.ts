@@ -45,8 +45,8 @@ describe('a cluster under load', { ...needsPrometheus }, () => {
     const { controllers, brokers, gateway } = fleet.processes.ports;
     const listenerOf = (ports) => ({ host: '127.0.0.1', port: ports.ops });
     ops = { controller: listenerOf(controllers[0]), broker: listenerOf(brokers[0]), gateway: listenerOf(gateway) };
-    await fleet.client.admin.createTopic('orders', { partitions: 1 });
-    await fleet.client.admin.createTopic('tiny', { partitions: 1, config: { 'max.message.bytes': '1024' } });
+    await fleet.client.admin.topics.create('orders', { partitions: 1 });
+    await fleet.client.admin.topics.create('tiny', { partitions: 1, config: { 'max.message.bytes': '1024' } });
   });
 
   after(() => stack.disposeAsync());

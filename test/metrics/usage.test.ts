@@ -127,7 +127,7 @@ test('the throughput history accounts for every record of both brokers, but not 
 });
 
 test('a deleted topic loses its series', async () => {
-  await fleet.client.admin.deleteTopic('sales');
+  await fleet.client.admin.topics.delete('sales');
   await waitFor('the series to go', async () => !(await brokers()).text.includes('topic="sales"'));
 });
 

@@ -25,7 +25,7 @@ describe('StreamingService in Chromium', needsChromium, () => {
 
   /** Creates a topic, and returns a function that calls one of the page's functions with it. */
   async function open(t, protocol, topic) {
-    await fleet.client.admin.createTopic(topic);
+    await fleet.client.admin.topics.create(topic);
     const tab = await newTab(browser);
     t.after(() => tab.close());
     await tab.goto(`${site.url}?${new URLSearchParams({ protocol, gateway: fleet.url })}`);

@@ -11,7 +11,7 @@ const ascending = (numbers) => numbers.toSorted((a, b) => a - b);
 const startMs = Date.now() - 3_600_000;
 
 async function write(client, topic, from, to) {
-  await client.admin.createTopic(topic, { partitions: 3, ifNotExists: true });
+  await client.admin.topics.create(topic, { partitions: 3, ifNotExists: true });
   await using producer = client.producer({ value: codec.json() });
   await producer.send(range(from, to).map((n) => ({ topic, partition: n % 3, value: { n }, timestamp: startMs + n })));
 }

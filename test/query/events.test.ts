@@ -18,7 +18,7 @@ after(async () => {
 const send = (topic: string, values) => producer.send(values.map((value) => ({ topic, value: String(value) })));
 
 test('sends new matching records, and its cursor resumes at another gateway', async () => {
-  await admin.createTopic('readings', { partitions: 3 });
+  await admin.topics.create('readings', { partitions: 3 });
   await send('readings', [100]);
   const request = { topics: ['readings'], filter: 'value > 1' };
   using first = await gateway.subscribe(request);
@@ -37,7 +37,7 @@ test('sends new matching records, and its cursor resumes at another gateway', as
 });
 
 test('counts exactly what the rate limit skips', async () => {
-  await admin.createTopic('busy', { partitions: 2 });
+  await admin.topics.create('busy', { partitions: 2 });
   const startedAtMs = performance.now();
   using events = await gateway.subscribe({ topics: ['busy'], filter: 'value % 2 == 0', recordsPerSecondMax: 10 });
   for (let round = 0; round < 4; round++) await send('busy', range(0, 1_000));
@@ -48,7 +48,7 @@ test('counts exactly what the rate limit skips', async () => {
 });
 
 test('refuses bad requests before the first event', async () => {
-  await admin.createTopic('other', { partitions: 1 });
+  await admin.topics.create('other', { partitions: 1 });
   using events = await gateway.subscribe({ clusterEvents: ['broker'] });
   for (const [request, message] of [
     [{}, /set topics, cluster_events or both/],
@@ -65,9 +65,9 @@ test('refuses bad requests before the first event', async () => {
 
 test("reports a topic's lifecycle", async () => {
   using events = await gateway.subscribe({ clusterEvents: ['topic', 'leader'] });
-  const { topicId } = await admin.createTopic('brief', { partitions: 1 });
-  await admin.addPartitions('brief', 2);
-  await admin.deleteTopic('brief');
+  const { topicId } = await admin.topics.create('brief', { partitions: 1 });
+  await admin.topics.addPartitions('brief', 2);
+  await admin.topics.delete('brief');
   const topic = { topic: 'brief', topic_id: topicId };
   assert.deepEqual((await events.until(({ changes }) => changes.length === 3)).changes, [
     { kind: 'topic_created', ...topic, partition_count: 1 },
@@ -77,7 +77,7 @@ test("reports a topic's lifecycle", async () => {
 });
 
 test("reports a group's members, from before the cluster's first group or from later on", async () => {
-  await admin.createTopic('jobs', { partitions: 2 });
+  await admin.topics.create('jobs', { partitions: 2 });
   await using transport = createLaneTransport({ baseUrl: fleet.url });
   const groups = createClient(ConsumerService, transport);
   const join = (memberId: string) => groups.joinGroup({ groupId: 'g', memberId, clientId: 'app', topics: ['jobs'] });
@@ -115,7 +115,7 @@ test("reports a group's members, from before the cluster's first group or from l
 });
 
 test('reports a broker restart and the resulting leader changes', async () => {
-  await admin.createTopic('led', { partitions: 1 });
+  await admin.topics.create('led', { partitions: 1 });
   const id = await fleet.waitForLeader('led', 0);
   using events = await gateway.subscribe({ clusterEvents: ['leader', 'broker'] });
   await fleet.broker(id).stop();

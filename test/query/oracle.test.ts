@@ -23,7 +23,7 @@ function createTable(table, names, rows, textColumns = []) {
   database.exec(`CREATE TABLE ${table} (${columns})`);
   const insert = database.prepare(`INSERT INTO ${table} VALUES (${names.map(() => '?')})`);
   for (const row of rows) insert.run(...row);
-  return fleet.client.admin.createTopic(table, { partitions: 3 });
+  return fleet.client.admin.topics.create(table, { partitions: 3 });
 }
 
 async function loadCsv(table, file, textColumns) {
@@ -93,7 +93,7 @@ test('20,000 flights with their own timestamps, compressed', async () => {
   for (const flight of flights) flight.date = `${flight.date.replaceAll('/', '-').replace(' ', 'T')}:00.000Z`;
   const topic = 'routes';
   await createTable(topic, Object.keys(flights[0]), flights.map(Object.values));
-  await fleet.client.admin.alterTopicConfig(topic, { set: { 'retention.ms': '-1' } });
+  await fleet.client.admin.topics.configure(topic, { set: { 'retention.ms': '-1' } });
   await fleet.client.producer({ compression: 'lz4' }).send(
     flights.map((each) => ({
       topic,

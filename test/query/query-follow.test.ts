@@ -13,7 +13,7 @@ after(async () => {
 });
 
 const createTopic = (name: string, partitions: number) =>
-  admin.createTopic(name, { partitions, config: { 'retention.ms': '-1' } });
+  admin.topics.create(name, { partitions, config: { 'retention.ms': '-1' } });
 const isLive = ({ progress }) => progress?.live;
 const valuesOf = (topic: string, numbers: number[], fields = (_n: number) => ({})) =>
   numbers.map((n) => ({ topic, value: String(n), ...fields(n) }));
@@ -50,10 +50,10 @@ test('a live query reads partitions that are added, and fails when its topic is 
   await createTopic('resized', 1);
   using results = gateway.open({ topics: ['resized'], follow: true });
   await results.until(isLive);
-  await admin.addPartitions('resized', 2);
+  await admin.topics.addPartitions('resized', 2);
   await producer.send('resized', 'new', { partition: 1 });
   assert.deepEqual((await results.next('match')).texts, ['new']);
-  await admin.deleteTopic('resized');
+  await admin.topics.delete('resized');
   assert.match((await results.until()).error, /^TOPIC_NOT_FOUND/);
 });
 

@@ -28,7 +28,7 @@ const timestamp = Date.now();
 
 /** Writes batches of 1,000 records of 135 bytes. It bypasses the gateway, whose memory is measured. */
 async function fill(topic: string, count: number) {
-  await fleet.client.admin.createTopic(topic, { partitions: 1 });
+  await fleet.client.admin.topics.create(topic, { partitions: 1 });
   await using direct = await connect({ brokers: fleet.brokers });
   const producer = direct.producer({ batchRecords: 1_000, lingerMs: 10_000 });
   const batch = range(0, 1_000).map((n) => {
@@ -106,7 +106,7 @@ test('all five calls work from @grpc/grpc-js', async (t) => {
 });
 
 test('a hostile expression fails alone, while the gateway keeps serving', async () => {
-  await fleet.client.admin.createTopic('lists', { partitions: 1 });
+  await fleet.client.admin.topics.create('lists', { partitions: 1 });
   const producer = fleet.client.producer();
   await producer.send('lists', JSON.stringify(Array(400_000).fill(1)));
   using bystander = gateway.open({ topics: ['small'], select: ['count()'], follow: true });

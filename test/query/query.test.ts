@@ -17,7 +17,7 @@ after(async () => {
 });
 
 async function fill(topic: string, partitions: number, records, options = {}) {
-  await admin.createTopic(topic, { partitions, config: { 'retention.ms': '-1' }, ifNotExists: true });
+  await admin.topics.create(topic, { partitions, config: { 'retention.ms': '-1' }, ifNotExists: true });
   await using producer = fleet.client.producer({ batchRecords: 50, ...options });
   await producer.sendBatch(records.map((record) => ({ topic, ...record })));
   await producer.flush();
@@ -204,7 +204,7 @@ describe('a query sees what a consumer sees', () => {
   });
 
   test('in a compacted topic with tombstones', async () => {
-    await admin.createTopic('compacted', {
+    await admin.topics.create('compacted', {
       partitions: 1,
       config: { 'cleanup.policy': 'compact', 'segment.bytes': '4096' },
     });
@@ -215,12 +215,12 @@ describe('a query sees what a consumer sees', () => {
     await fill('compacted', 1, records, { compression: 'lz4', batchRecords: 20 });
     const count = async () => Number((await gateway.query({ topics: ['compacted'], select: ['count()'] })).table[0]);
     await waitFor('compaction', async () => (await count()) < 450, { intervalMs: 100 });
-    await admin.alterTopicConfig('compacted', { set: { 'cleanup.policy': 'delete' } });
+    await admin.topics.configure('compacted', { set: { 'cleanup.policy': 'delete' } });
     await waitFor('the last compaction pass', () => assertSameAsConsumer('compacted'), { retryErrors: true });
   });
 
   test('with committed, aborted and open transactions', async () => {
-    await admin.createTopic('payments', { partitions: 1 });
+    await admin.topics.create('payments', { partitions: 1 });
     await using producer = fleet.client.transactionalProducer({ transactionalId: 'payments' });
     const send = (transaction, name) =>
       transaction.send(range(0, 90).map((n) => ({ topic: 'payments', value: name + n })));

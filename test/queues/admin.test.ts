@@ -73,7 +73,7 @@ test('a queue that has filled its memory names the setting', async () => {
 });
 
 test('mistakes are refused, and change nothing', async () => {
-  await client.admin.createTopic('plain');
+  await client.admin.topics.create('plain');
   const refused = [
     [() => queues.create('plain', { ifNotExists: true }), 'TOPIC_ALREADY_EXISTS', /not a queue/],
     [() => queues.delete('plain'), 'INVALID_CONFIG', /not a queue/],

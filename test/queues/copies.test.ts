@@ -42,5 +42,5 @@ test("a worker obeys the other copy's errors, and the other copy recognizes the 
   });
   await assert.rejects(queue.result(await queue.add({})), other.JobError);
   assert.equal(runs, 1);
-  await assert.rejects(client.admin.describeTopic('missing'), other.isDomainError);
+  await assert.rejects(client.admin.topics.describe('missing'), other.isDomainError);
 });

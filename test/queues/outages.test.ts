@@ -13,7 +13,7 @@ const leaseMs = 2_000;
 /** Starts a worker with free slots behind a relay. The first run of each job waits for its gate, and then does what its name says. */
 async function startJobs(t, names) {
   const started = await startQueue(t, { leaseMs, keepResultsMs: 600_000 });
-  await started.client.admin.createTopic('answers');
+  await started.client.admin.topics.create('answers');
   await started.client.admin.queues.configure('q', { streamTopic: 'answers' });
   const relay = await startRelay(t, started.fleet.url);
   const client = await connect({ url: relay.url });

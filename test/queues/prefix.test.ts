@@ -34,7 +34,7 @@ function startGated(t, queuePrefix, concurrency, from = client) {
 }
 
 test('a backlog gives the next slot to a new queue, and nothing is leased that cannot start', async (t) => {
-  await client.admin.createTopic('fair.topic');
+  await client.admin.topics.create('fair.topic');
   await client.producer().send('fair.topic', 'not a job');
   for (const name of ['fair.busy', 'unfair']) {
     await queues.create(name);
@@ -132,7 +132,7 @@ test("over HTTP/1.1, jobs write to their queue's stream topic and return results
   await using web = await connectWeb({ url: fleet.url });
   const names = ['out.a', 'out.b'];
   for (const name of names) {
-    await client.admin.createTopic(`${name}.stream`);
+    await client.admin.topics.create(`${name}.stream`);
     await queues.create(name, { streamTopic: `${name}.stream`, keepResultsMs: 60_000 });
   }
   web.work({ queuePrefix: 'out.', value }, (job) => job.write(job.queue).then(() => job.value + 1));

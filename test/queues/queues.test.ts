@@ -196,7 +196,7 @@ test('anything can be thrown, and a job that does not decode is dead', async () 
 
 test("a transaction's jobs run only if it commits, and use the queue's codecs", async () => {
   const queue = await create('atomic');
-  await client.admin.createTopic('ledger');
+  await client.admin.topics.create('ledger');
   const values = [];
   await using _worker = queue.work(({ value }) => values.push(value));
   await using producer = client.transactionalProducer({ transactionalId: 'shop' });
@@ -297,7 +297,7 @@ test('invalid jobs are refused before anything is sent', async () => {
 });
 
 plainWorkerTest('a missing queue or a plain topic fails add and ends a worker', async () => {
-  await client.admin.createTopic('plain');
+  await client.admin.topics.create('plain');
   for (const [name, code] of [
     ['missing', 'TOPIC_NOT_FOUND'],
     ['plain', 'INVALID_CONFIG'],
@@ -309,7 +309,7 @@ plainWorkerTest('a missing queue or a plain topic fails add and ends a worker', 
     assert.deepEqual(errors, [code]);
     await worker.close();
   }
-  await client.admin.deleteTopic('plain');
+  await client.admin.topics.delete('plain');
   await (await create('plain')).add('x');
 });
 

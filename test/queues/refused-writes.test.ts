@@ -10,7 +10,7 @@ const fleet = await startFleet({ controllers: 1, brokers: 1 });
 after(() => fleet[Symbol.asyncDispose]());
 const { client } = fleet;
 const { admin } = client;
-await admin.createTopic('output', { config: { 'max.message.bytes': '1024' } });
+await admin.topics.create('output', { config: { 'max.message.bytes': '1024' } });
 const quiet = { onError() {} };
 const tooLarge = 'x'.repeat(5_000);
 

@@ -105,7 +105,7 @@ test('a session reveals nothing of a forbidden queue, or to another user', async
 });
 
 test('a worker without WRITE on the stream topic fails its job with advice', async () => {
-  await fleet.client.admin.createTopic('tokens');
+  await fleet.client.admin.topics.create('tokens');
   await queues.create('streamed', { streamTopic: 'tokens', attempts: 1, keepResultsMs: 600_000 });
   await using client = await connectAs('mute', 'READ topic streamed');
   await using _worker = client.queue('streamed').work((job) => void job.write('x'), { onError() {} });
@@ -115,7 +115,7 @@ test('a worker without WRITE on the stream topic fails its job with advice', asy
 
 test("DELETE on a queue erases its jobs' chunks, and nothing else in the stream topic", async () => {
   const { client } = fleet;
-  await client.admin.createTopic('mixed', { config: { erasable: 'true' } });
+  await client.admin.topics.create('mixed', { config: { erasable: 'true' } });
   await client.producer().send('mixed', 'no chunk', { key: 'ann', headers: { 'fleetmq-subject': 'ann' } });
   await queues.create('asked', { streamTopic: 'mixed', keepResultsMs: 600_000 });
   const queue = client.queue('asked');
@@ -136,7 +136,7 @@ test('choosing a stream topic needs WRITE, CREATE or ALTER on it, but keeping on
   await assert.rejects(admin.queues.create('a.new', { streamTopic: 'b.orders' }), refusal);
   await admin.queues.create('a.new', { streamTopic: 'a.chunks' });
   for (const name of ['b.orders', ' b.orders ', 'b.jobs'])
-    await assert.rejects(admin.alterTopicConfig('a.new', { set: { 'queue.stream.topic': name } }), refusal);
+    await assert.rejects(admin.topics.configure('a.new', { set: { 'queue.stream.topic': name } }), refusal);
 
   await admin.queues.create('a.old', { streamTopic: 'b.orders', ifNotExists: true });
   await admin.queues.configure('a.old', { attempts: 5 });

@@ -15,7 +15,7 @@ const quiet = { onError() {} };
 /** Creates a queue with a stream topic of its own. `read` returns each record as its key, index and value. */
 async function create(name, { config = {}, ...options } = {}) {
   const topic = `${name}-output`;
-  await admin.createTopic(topic, { config });
+  await admin.topics.create(topic, { config });
   await admin.queues.create(name, { streamTopic: topic, keepResultsMs: 600_000, attempts: 1 });
   const consumer = () =>
     client.consumer({ topic, from: 'earliest', until: 'end', key: codec.string, value: codec.string });
@@ -117,7 +117,7 @@ test('a stream topic that is not erasable is a holder, whose advice works', asyn
   await queue.result(await queue.add('of ann', { key: 'ann' }));
   await admin.erase('fixed', { key: 'ann' });
   assert.match(await streamHolders('fixed'), /Set erasable=true on it, and erase again/);
-  await admin.alterTopicConfig(topic, { set: erasable.config });
+  await admin.topics.configure(topic, { set: erasable.config });
   await admin.erase('fixed', { key: 'ann' });
   assert.deepEqual([await textsOf(read), await streamHolders('fixed')], [[], '']);
 });
@@ -199,7 +199,7 @@ test('the advice for a missing setting and a missing topic leads to a working qu
   await admin.queues.configure('bare', { streamTopic: 'Later' });
   assert.equal((await admin.queues.describe('bare')).settings.streamTopic, 'Later');
   await assert.rejects(run(), /cannot write to Later, .*admin\.createTopic/);
-  await admin.createTopic('Later');
+  await admin.topics.create('Later');
   await run();
   assert.deepEqual(errors, ['INVALID_CONFIG', 'TOPIC_NOT_FOUND']);
   await admin.queues.configure('bare', { streamTopic: false });
@@ -209,7 +209,7 @@ test('the advice for a missing setting and a missing topic leads to a working qu
 test('a stream topic that cannot work is refused', async () => {
   await admin.queues.create('picky');
   await admin.queues.create('other');
-  await admin.createTopic('table', { config: { 'cleanup.policy': 'compact' } });
+  await admin.topics.create('table', { config: { 'cleanup.policy': 'compact' } });
   for (const [streamTopic, message] of [
     ['picky', /is a queue/],
     ['other', /is a queue/],

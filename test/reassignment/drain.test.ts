@@ -30,7 +30,7 @@ async function drain(id: number, ...flags: readonly string[]): Promise<string> {
 /** A topic of one partition, with 3 MiB, that begins to move, and would for a minute. */
 async function startMove(topic: string, from: readonly number[], to: readonly number[]): Promise<string> {
   const { admin } = fleet.client;
-  await admin.createTopic(topic, { assignments: [from] });
+  await admin.topics.create(topic, { assignments: [from] });
   await using producer = fleet.client.producer({ compression: 'none' });
   const value = Buffer.alloc(256 * 1024, 'x');
   await Promise.all(Array.from({ length: 12 }, () => producer.send(topic, value)));
@@ -39,7 +39,7 @@ async function startMove(topic: string, from: readonly number[], to: readonly nu
 }
 
 const replicasOf = async (topic: string) =>
-  (await fleet.client.admin.describeTopic(topic)).topic.partitions.map(({ replicas }) => replicas);
+  (await fleet.client.admin.topics.describe(topic)).topic.partitions.map(({ replicas }) => replicas);
 
 test("a reassignment's target broker is not emptied, and the error names the partition", async () => {
   const { admin } = fleet.client;
@@ -49,7 +49,7 @@ test("a reassignment's target broker is not emptied, and the error names the par
     stderr: new RegExp(`^error REASSIGNMENT_IN_PROGRESS: .*reassignment ${id} is moving coming-0 to it`),
   });
   await admin.reassignments.cancel(id);
-  await admin.deleteTopic('coming');
+  await admin.topics.delete('coming');
 });
 
 test('a drain waits for another reassignment, and moves the partition itself if that one is cancelled', async () => {
@@ -70,7 +70,7 @@ test('a drain waits for another reassignment, and moves the partition itself if 
 
 test('a drain lists the partitions that have no other replica, and does not wait for them', async () => {
   const { admin } = fleet.client;
-  await admin.createTopic('alone', { assignments: [[3], [1], [3]] });
-  await admin.createTopic('shared', { assignments: [[3, 1]] });
+  await admin.topics.create('alone', { assignments: [[3], [1], [3]] });
+  await admin.topics.create('shared', { assignments: [[3, 1]] });
   await assert.rejects(drain(3), { code: 1, stderr: /alone-0, alone-2: .*fleetmq broker drain 3 --move-replicas/ });
 });

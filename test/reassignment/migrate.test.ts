@@ -19,7 +19,7 @@ const mebibyte = 1024 * 1024;
 test('a partition migrates to another broker, and a repeated request reports its current progress', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3 });
   const { admin } = fleet.client;
-  await admin.createTopic(topic, { partitions: 1, replicationFactor: 2 });
+  await admin.topics.create(topic, { partitions: 1, replicationFactor: 2 });
   await using producer = fleet.client.producer();
   const history = new History();
   const fill = async (value: string): Promise<void> => {
@@ -30,7 +30,7 @@ test('a partition migrates to another broker, and a repeated request reports its
   };
   await Promise.all(Array.from({ length: 96 }, (_, i) => fill(`${i}`.padEnd(100 * 1024, '.'))));
 
-  const replicas = async () => (await admin.describeTopic(topic)).topic.partitions[0]?.replicas ?? [];
+  const replicas = async () => (await admin.topics.describe(topic)).topic.partitions[0]?.replicas ?? [];
   const before = await replicas();
   const [sourceId = 0] = before;
   const targetId = [1, 2, 3].find((id) => !before.includes(id)) ?? 0;

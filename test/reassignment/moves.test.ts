@@ -25,8 +25,8 @@ before(async () => {
   const flags = { controller: () => ['--balance.interval-ms=1000', '--balance.imbalance-percent=0'] };
   fleet = await startTestFleet({ controllers: 3, brokers: 4, flags });
   direct = await connect({ brokers: fleet.brokers });
-  await fleet.client.admin.createTopic(topic, { assignments: Array(partitions).fill([1, 2]) });
-  await fleet.client.admin.createTopic('stock', { assignments: [[1, 2]] });
+  await fleet.client.admin.topics.create(topic, { assignments: Array(partitions).fill([1, 2]) });
+  await fleet.client.admin.topics.create('stock', { assignments: [[1, 2]] });
   await using producer = direct.producer();
   const value = Buffer.alloc(256 * 1024, 'x');
   await Promise.all(Array.from({ length: 48 }, () => producer.send('stock', value)));
@@ -41,7 +41,7 @@ after(async () => {
 });
 
 const replicasOf = async (name: string) =>
-  (await fleet.client.admin.describeTopic(name)).topic.partitions.map(({ replicas }) => replicas);
+  (await fleet.client.admin.topics.describe(name)).topic.partitions.map(({ replicas }) => replicas);
 
 /** All partitions of both topics. */
 function wish(replicas: readonly number[]) {
@@ -91,7 +91,7 @@ test('a cancelled reassignment keeps the original replicas, and the partial copi
   const { cancelledPartitions } = await admin.reassignments.cancel(id);
   assert.equal(cancelledPartitions, 1);
   assert.deepEqual(await replicasOf('stock'), [[3, 4]]);
-  const [partition] = (await admin.describeTopic('stock')).topic.partitions;
+  const [partition] = (await admin.topics.describe('stock')).topic.partitions;
   assert.deepEqual([...(partition?.inSyncReplicas ?? [])].sort(), [3, 4]);
   await waitFor('the copies to go', () => foldersOf(1).length + foldersOf(2).length === 0);
   let count = 0;
@@ -116,7 +116,7 @@ test("a topic's replication factor is raised and lowered during writes", async (
 
 test('transferred leaderships return to their preferred brokers automatically', async () => {
   const { admin } = fleet.client;
-  const state = async () => (await admin.describeTopic(topic)).topic.partitions;
+  const state = async () => (await admin.topics.describe(topic)).topic.partitions;
   const others = (await state()).map(({ partition, replicas }) => ({ topic, partition, leaderId: replicas[1] ?? 0 }));
   const handed = await admin.leaders.elect(others);
   assert.ok(handed.every(({ errorCode }) => errorCode === 0));

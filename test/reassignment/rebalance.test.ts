@@ -17,7 +17,7 @@ test('a new broker gets its share of topics, queues and internal topics, and no 
   const rebalance = async (...flags) => JSON.parse(await succeed(['cluster', 'rebalance', '-o', 'json', ...flags]));
   await fleet.broker(4).stop();
   await waitFor('broker 4 to be removed', () => succeed(['broker', 'remove', '4', '--yes']), { retryErrors: true });
-  await client.admin.createTopic('orders', { partitions: 12 });
+  await client.admin.topics.create('orders', { partitions: 12 });
   await succeed(['queue', 'create', 'jobs', '--partitions', '8']);
   await succeed(['group', 'seek', 'readers', '-t', 'orders', '--to', 'earliest']);
   const history = new History();

@@ -18,7 +18,7 @@ async function read(topic) {
 for (const options of [{}, { batchRecords: 7 }, { compression: 'lz4', batchRecords: 50 }]) {
   test(`only the bad records fail, with ${JSON.stringify(options)}`, async () => {
     const topic = `mixed-${options.batchRecords}`;
-    await client.admin.createTopic(topic, { config: { 'max.message.bytes': '16384' } });
+    await client.admin.topics.create(topic, { config: { 'max.message.bytes': '16384' } });
     await using producer = client.producer(options);
     const random = seededRandom(8);
     const bad = new Map([0, 1, 57, 120, 199].map((n) => [n, { timestamp: tomorrow + n }]));
@@ -36,7 +36,7 @@ for (const options of [{}, { batchRecords: 7 }, { compression: 'lz4', batchRecor
 }
 
 test('a list names the records that failed, and flush reports only those that had no promise', async () => {
-  await client.admin.createTopic('list');
+  await client.admin.topics.create('list');
   await using producer = client.producer();
   producer.trySend('list', 'unawaited');
   const records = [undefined, tomorrow, undefined].map((timestamp, n) => ({ topic: 'list', value: `${n}`, timestamp }));
@@ -50,7 +50,7 @@ test('a list names the records that failed, and flush reports only those that ha
 });
 
 test('a batch whose records share a refused timestamp is not split', async () => {
-  await client.admin.createTopic('skewed');
+  await client.admin.topics.create('skewed');
   const reports = [];
   await using producer = client.producer({
     onDelivery: ({ recordCount, error }) => reports.push([recordCount, error?.code]),
@@ -61,8 +61,8 @@ test('a batch whose records share a refused timestamp is not split', async () =>
 });
 
 test('a forwarded record keeps its key, its headers and the changes to it', async () => {
-  await client.admin.createTopic('inbox', { partitions: 2 });
-  await client.admin.createTopic('outbox', { partitions: 1 });
+  await client.admin.topics.create('inbox', { partitions: 2 });
+  await client.admin.topics.create('outbox', { partitions: 1 });
   const timestamp = Date.now() - 3_600_000;
   const codecs = { key: codec.string, value: codec.json() };
   const readAll = (topic) => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end', ...codecs }));
@@ -98,7 +98,7 @@ test('a forwarded record keeps its key, its headers and the changes to it', asyn
 });
 
 test('forwarded JSON keeps its exact text unless it was changed', async () => {
-  for (const topic of ['exact-in', 'exact-out']) await client.admin.createTopic(topic, { partitions: 1 });
+  for (const topic of ['exact-in', 'exact-out']) await client.admin.topics.create(topic, { partitions: 1 });
   const read = (topic, codecs) =>
     Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end', ...codecs }));
   const [key, text] = ['9007199254740993', '{"id":9007199254740993,"n":1.0}'];
@@ -129,7 +129,7 @@ test('forwarded JSON keeps its exact text unless it was changed', async () => {
 test('a dead letter that is split keeps its parts and its origin when they fail again', async () => {
   const limits = { whole: 65_536, 'retry-1': 8192, 'retry-2': 2048, 'retry-3': 65_536 };
   for (const [topic, limit] of Object.entries(limits)) {
-    await client.admin.createTopic(topic, { partitions: 1, config: { 'max.message.bytes': limit } });
+    await client.admin.topics.create(topic, { partitions: 1, config: { 'max.message.bytes': limit } });
   }
   const value = seededRandom(1).bytes(12_000);
   await client.producer().send('whole', value, { key: seededRandom(2).bytes(9000) });
@@ -150,7 +150,7 @@ test('a dead letter that is split keeps its parts and its origin when they fail 
 
 test('any thrown value is retried and dead-lettered, and every failure can be logged as JSON', async () => {
   const timestamp = Date.now();
-  for (const topic of ['odd', 'odd-dead']) await client.admin.createTopic(topic, { partitions: 1 });
+  for (const topic of ['odd', 'odd-dead']) await client.admin.topics.create(topic, { partitions: 1 });
   await client.producer().send(['{"error":"declined"}', '{bad'].map((value) => ({ topic: 'odd', value, timestamp })));
   const options = { from: 'earliest', until: 'end' };
   const logged = [];
@@ -172,8 +172,8 @@ test('records without a key cause one warning if their topic only compacts, also
   const warn = t.mock.method(console, 'warn', () => undefined);
   await client.admin.clusterConfig.alter({ set: { 'cleanup.policy': 'compact' } });
   t.after(() => client.admin.clusterConfig.alter({ remove: ['cleanup.policy'] }));
-  await client.admin.createTopic('compacted');
-  await client.admin.createTopic('both', { config: { 'cleanup.policy': 'compact,delete' } });
+  await client.admin.topics.create('compacted');
+  await client.admin.topics.create('both', { config: { 'cleanup.policy': 'compact,delete' } });
   await client.producer().send([
     { topic: 'compacted', value: 'v', key: 'k' },
     { topic: 'both', value: 'v' },
@@ -190,7 +190,7 @@ for (const [name, compression] of [
 ]) {
   test(`records are repartitioned in order if their partition no longer exists, through ${name}`, async () => {
     const topic = `shrunk-${name}`;
-    await client.admin.createTopic(topic, { partitions: 8 });
+    await client.admin.topics.create(topic, { partitions: 8 });
     const [
       {
         endpoints: [{ host, port }],
@@ -201,8 +201,8 @@ for (const [name, compression] of [
     const onDelivery = (report) => report.error ?? contexts.push(...report.contexts);
     const producer = app.producer({ compression, batchRecords: 3, onDelivery });
     await producer.send(topic, 'old');
-    await client.admin.deleteTopic(topic);
-    await client.admin.createTopic(topic, { partitions: 1 });
+    await client.admin.topics.delete(topic);
+    await client.admin.topics.create(topic, { partitions: 1 });
     const pinned = producer.send(topic, 'pinned', { partition: 7 }).catch(({ code }) => code);
     const records = Array.from({ length: 80 }, (_, n) => ({ topic, key: `k${n % 10}`, value: `${n}`, context: n }));
     const sent = producer.send(records.slice(0, 40));

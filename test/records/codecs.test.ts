@@ -42,7 +42,7 @@ describe('codecs', () => {
   for (const [compression, id] of Object.entries(codecs) as [keyof typeof codecs, CompressionType][]) {
     test(`${compression}: stored and served unchanged, and decompressed for a reader without the codec`, async () => {
       const topic = `codec-${compression}`;
-      const created = await fleet.client.admin.createTopic(topic, { partitions: 1, replicationFactor: 1 });
+      const created = await fleet.client.admin.topics.create(topic, { partitions: 1, replicationFactor: 1 });
       {
         await using producer = fleet.client.producer({ compression });
         await producer.send(values.map((value) => ({ topic, value, partition: 0 })));
@@ -80,7 +80,7 @@ describe('codecs', () => {
 
   test('the largest batch that is acknowledged fits the response to a reader without the codec', async () => {
     const topicPartition = { topic: 'x'.repeat(249), partition: 0 };
-    await fleet.client.admin.createTopic(topicPartition.topic, { partitions: 1, replicationFactor: 1 });
+    await fleet.client.admin.topics.create(topicPartition.topic, { partitions: 1, replicationFactor: 1 });
     const produce = async (recordBytes) => {
       const value = new Uint8Array(recordBytes - 10);
       value.set(seededRandom(1).bytes(20_000));

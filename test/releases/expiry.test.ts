@@ -20,7 +20,7 @@ function startOld(data, store, options = {}) {
 }
 
 async function granularityOf({ admin }, topic) {
-  return (await admin.describeTopic(topic)).config.find(({ name }) => name === 'retention.granularity').value;
+  return (await admin.topics.describe(topic)).config.find(({ name }) => name === 'retention.granularity').value;
 }
 
 const paths = [
@@ -41,7 +41,7 @@ for (const [levels, advice, change] of paths) {
     const { client } = fleet;
     const { admin } = client;
     await admin.clusterConfig.alter({ set: config });
-    await admin.createTopic('inheriting');
+    await admin.topics.create('inheriting');
     await client.producer().send('profiles', 'old', { key: 'old' });
     await age(fleet, 6);
     await client.producer().send('profiles', 'new', { key: 'new' });
@@ -54,7 +54,7 @@ for (const [levels, advice, change] of paths) {
     let note = '';
     for (const level of levels) [{ note }] = await admin.features.update({ levels: { 'metadata.version': level } });
     assert.match(note, advice);
-    await admin.createTopic('fresh');
+    await admin.topics.create('fresh');
     assert.deepEqual(
       [await granularityOf(client, 'inheriting'), await granularityOf(client, 'fresh')],
       ['segment', 'record'],
@@ -67,7 +67,7 @@ for (const [levels, advice, change] of paths) {
     await age(fleet, 1);
     assert.deepEqual(await valuesOf(client, 'profiles'), ['old', 'new']);
 
-    await admin.alterTopicConfig('profiles', change);
+    await admin.topics.configure('profiles', change);
     await age(fleet, 1);
     assert.deepEqual(await valuesOf(client, 'profiles'), ['new']);
     const entry = await waitFor('the log entry', () =>

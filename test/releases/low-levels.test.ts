@@ -22,9 +22,9 @@ test('each feature is refused just below its level', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder: directory.path }, settings });
   const { client } = fleet;
   const { admin } = client;
-  const configure = (set) => admin.alterTopicConfig(topic, { set });
+  const configure = (set) => admin.topics.configure(topic, { set });
   const hasJournal = () => existsSync(join(directory.path, 'broker-1', 'journal'));
-  await admin.createTopic(topic, { partitions: 2 });
+  await admin.topics.create(topic, { partitions: 2 });
   {
     using kafka = await connectWire(fleet.url);
     await assert.rejects(kafka.call(ApiVersions, {}), /closed/);

@@ -50,7 +50,7 @@ describe('the last release', { skip: !hasCommit(lastRelease) && 'needs the git h
   test("streams a job's output to the full client and to a page", async () => {
     await using client = await connect({ url });
     await using page = await connectPage({ url });
-    await client.admin.createTopic('output');
+    await client.admin.topics.create('output');
     await client.admin.queues.create('answers', { streamTopic: 'output', keepResultsMs: 600_000 });
     await using _worker = client.queue('answers').work((job) => void ['one', 'two'].map(job.write));
     const job = await client.queue('answers').add('question');

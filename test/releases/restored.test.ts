@@ -24,7 +24,7 @@ for (const { version, restored } of releases().filter((release) => 'restored' in
     assert.equal((await admin.backup.progress(restored.restoreId)).state, 'done');
     assert.deepEqual((await admin.backup.list()).find(({ isOwn }) => isOwn).origin, restored.origin);
     assert.partialDeepStrictEqual(await admin.acls.list(), [subjectAcl]);
-    assert.partialDeepStrictEqual((await admin.describeTopic('orders')).topic.config, wholeSegments);
+    assert.partialDeepStrictEqual((await admin.topics.describe('orders')).topic.config, wholeSegments);
 
     await using stub = stubOf(fleet.url);
     await stub.publish(published);

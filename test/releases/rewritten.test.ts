@@ -58,7 +58,7 @@ for (const { version, rewritten } of releases().filter((release) => 'rewritten' 
       assert.deepEqual(await valuesOf(client, 'latest'), keptOf('rewritten'));
       await restore(client, { topic: 'rewritten', as: 'earlier', at: new Date(rewritten.unerasedAtMs) });
       assert.deepEqual(await valuesOf(client, 'earlier'), allOf('rewritten'));
-      await admin.deleteTopic('earlier');
+      await admin.topics.delete('earlier');
     });
 
     await t.test('a late record is copied once, even if its position was not stored', async () => {

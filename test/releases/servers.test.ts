@@ -22,7 +22,8 @@ for (const { version, servers: frozen } of releases().filter((release) => 'serve
     await Promise.all([1, 2, 3].map((machine) => machines.start(machine)));
     const client = await machines.connect(3);
     const { admin } = client;
-    const replicasOf = async (name) => (await admin.describeTopic(name)).topic.partitions.map((each) => each.replicas);
+    const replicasOf = async (name) =>
+      (await admin.topics.describe(name)).topic.partitions.map((each) => each.replicas);
 
     await t.test('the cluster has its servers and its records', async () => {
       assert.partialDeepStrictEqual(

@@ -36,7 +36,7 @@ test('the last release is upgraded, rolled back and upgraded again', { skip }, a
   await using client = await connect({ url: fleet.url });
   const { admin } = client;
   await waitFor('three brokers', async () => (await admin.clusterMetadata()).brokers.length === 3, patiently);
-  await admin.createTopic(topic, { partitions, replicationFactor: 3 });
+  await admin.topics.create(topic, { partitions, replicationFactor: 3 });
   const history = new History();
   await using load = new Load(client, { history, topic, partitions, name: 'load', rate: 50 });
 
@@ -46,7 +46,9 @@ test('the last release is upgraded, rolled back and upgraded again', { skip }, a
       await fleet.restart(role, id);
       const restartedMs = performance.now();
       const isInSync = async () =>
-        (await admin.describeTopic(topic)).topic.partitions.every(({ inSyncReplicas }) => inSyncReplicas.length === 3);
+        (await admin.topics.describe(topic)).topic.partitions.every(
+          ({ inSyncReplicas }) => inSyncReplicas.length === 3,
+        );
       const isHealthy = async () => load.isWritableSince(restartedMs) && (await isInSync());
       await waitFor(`writes and full ISRs after the restart of ${role} ${id}`, isHealthy, patiently);
     }
@@ -58,7 +60,7 @@ test('the last release is upgraded, rolled back and upgraded again', { skip }, a
   await waitFor('the new controller to lead', async () => (await admin.transferController(1)) === 1, patiently);
   await admin.describeCluster();
   await admin.acls.create(acl);
-  await admin.createTopic('created-in-between');
+  await admin.topics.create('created-in-between');
   // No mix of versions may write a conditional append unconditionally.
   const append = () => client.append('created-in-between', 0, [{ value: 'a' }], { expectedOffset: 5 });
   const pastEnd = { code: 'OFFSET_OUT_OF_RANGE' };
@@ -67,7 +69,7 @@ test('the last release is upgraded, rolled back and upgraded again', { skip }, a
   await assert.rejects(append(), pastEnd);
 
   await roll(released, [gateway, ...brokers, ...controllers]);
-  assert.equal((await admin.describeTopic('created-in-between')).topic.name, 'created-in-between');
+  assert.equal((await admin.topics.describe('created-in-between')).topic.name, 'created-in-between');
 
   await roll(mainOf, [...controllers, ...brokers]);
   // The old gateway alone holds the level back.

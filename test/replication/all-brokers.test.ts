@@ -14,11 +14,11 @@ const brokers = [1, 2, 3];
 test('all brokers are killed at once with SIGKILL, and the last in-sync replica stays down', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: brokers.length });
   await using client = await connect({ url: fleet.url });
-  await client.admin.createTopic(topic, { partitions: 4, replicationFactor: 3 });
+  await client.admin.topics.create(topic, { partitions: 4, replicationFactor: 3 });
   await using producer = client.producer();
   const values = Array.from({ length: 200 }, (_, number) => `value-${number}`);
   await Promise.all(values.map((value) => producer.send(topic, value)));
-  const partitions = async () => (await client.admin.describeTopic(topic)).topic.partitions;
+  const partitions = async () => (await client.admin.topics.describe(topic)).topic.partitions;
 
   await Promise.all(brokers.map((id) => fleet.processes.kill('broker', id)));
   await waitFor(

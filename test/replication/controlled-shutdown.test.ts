@@ -13,14 +13,14 @@ let fleet: TestFleet;
 
 before(async () => {
   fleet = await startTestFleet({ controllers: 1, brokers: 3 });
-  await fleet.client.admin.createTopic(topic, { partitions: 6, replicationFactor: 3 });
+  await fleet.client.admin.topics.create(topic, { partitions: 6, replicationFactor: 3 });
 });
 
 after(async () => {
   await fleet[Symbol.asyncDispose]();
 });
 
-const partitions = async () => (await fleet.client.admin.describeTopic(topic)).topic.partitions;
+const partitions = async () => (await fleet.client.admin.topics.describe(topic)).topic.partitions;
 const isWhole = async () =>
   (await partitions()).every(({ leaderId, inSyncReplicas }) => leaderId !== 0 && inSyncReplicas.length === 3);
 

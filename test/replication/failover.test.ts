@@ -8,8 +8,8 @@ import { numbered, valuesOf, write } from '../backup/cluster.ts';
 test('a follower replaces a killed leader, which catches up and can lead again', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 3 });
   const { client } = fleet;
-  await client.admin.createTopic('orders', { assignments: [[1, 2, 3]] });
-  const partition = async () => (await client.admin.describeTopic('orders')).topic.partitions[0];
+  await client.admin.topics.create('orders', { assignments: [[1, 2, 3]] });
+  const partition = async () => (await client.admin.topics.describe('orders')).topic.partitions[0];
   await write(client, 'orders', numbered(0, 10));
 
   await fleet.broker(1).kill();

@@ -28,7 +28,7 @@ describe('kill -9 under load', () => {
     fleet = await startTestFleet({ controllers: 3, brokers: 3 });
     viaGateway = await connect({ url: fleet.url });
     direct = await connect({ brokers: fleet.brokers });
-    await viaGateway.admin.createTopic(topic, { partitions, replicationFactor: 3 });
+    await viaGateway.admin.topics.create(topic, { partitions, replicationFactor: 3 });
   });
 
   after(async () => {
@@ -37,7 +37,7 @@ describe('kill -9 under load', () => {
     await fleet[Symbol.asyncDispose]();
   });
 
-  const describeTopic = async () => (await viaGateway.admin.describeTopic(topic)).topic.partitions;
+  const describeTopic = async () => (await viaGateway.admin.topics.describe(topic)).topic.partitions;
   const controllerLeader = async () =>
     (await viaGateway.admin.describeCluster()).controllers.find((node) => node.leader)?.controllerId ?? 0;
 

@@ -33,8 +33,8 @@ test('clients see only retries during a rolling restart of every process', async
   await using fleet = await startTestFleet({ controllers: 3, brokers: 3 });
   await using direct = await connect({ brokers: fleet.brokers });
   const { client } = fleet;
-  await client.admin.createTopic(topic, { partitions, replicationFactor: 3 });
-  await client.admin.createTopic(bareTopic, { partitions: 1, replicationFactor: 3 });
+  await client.admin.topics.create(topic, { partitions, replicationFactor: 3 });
+  await client.admin.topics.create(bareTopic, { partitions: 1, replicationFactor: 3 });
   const history = new History();
   await using one = new Load(client, { history, topic, partitions, name: 'gateway', rate });
   await using other = new Load(direct, { history, topic, partitions, name: 'direct', rate });

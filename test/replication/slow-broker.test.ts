@@ -33,11 +33,11 @@ async function startDemoted(stack: AsyncDisposableStack, broker = []) {
     }),
   );
   const client = stack.use(await connect({ url: fleet.url }));
-  await client.admin.createTopic(topic, { partitions: 3, replicationFactor: 3 });
+  await client.admin.topics.create(topic, { partitions: 3, replicationFactor: 3 });
   const history = new History();
   const load = stack.use(new Load(client, { history, topic, partitions: 3, name: 'load', rate: 30 }));
   const health = () => promisify(execFile)(process.execPath, [cli, 'cluster', 'health', '--url', fleet.url]);
-  const partitions = async () => (await client.admin.describeTopic(topic)).topic.partitions;
+  const partitions = async () => (await client.admin.topics.describe(topic)).topic.partitions;
   const writesWith = async (isr: string): Promise<void> => {
     const isReached = async () => (await partitions()).every((each) => each.inSyncReplicas.toSorted().join() === isr);
     await waitFor(`every ISR to be ${isr}`, isReached, wait);

@@ -20,7 +20,7 @@ function start(): Promise<Fleet> {
 }
 
 async function partitionOf({ client }: Fleet) {
-  const [partition] = (await client.admin.describeTopic(topic)).topic.partitions;
+  const [partition] = (await client.admin.topics.describe(topic)).topic.partitions;
   assert.ok(partition);
   return partition;
 }

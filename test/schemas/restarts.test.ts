@@ -23,7 +23,7 @@ const fields = 'int32 n = 1; string city = 2;';
 const enforced = { 'schema.enforce': 'true' };
 
 test('versions and their numbering survive a snapshot and a restart of every process', async () => {
-  await admin.createTopic('kept', { partitions: 1, config: enforced });
+  await admin.topics.create('kept', { partitions: 1, config: enforced });
   await admin.schemas.set('kept', buildOrder(fields));
   await admin.schemas.set('kept', buildOrder('bool gift = 1;'), { force: true });
   await admin.schemas.set('kept', buildOrder('bool gift = 1; bool paid = 2;'));
@@ -33,7 +33,7 @@ test('versions and their numbering survive a snapshot and a restart of every pro
     readdirSync(join(processes.dataFolder, 'controller-1'), { recursive: true }).filter((name) => /snap/.test(name));
   const earlier = snapshots();
   for (let index = 0; index < 25; index++)
-    await admin.alterTopicConfig('kept', { set: { 'retention.ms': `${1e9 + index}` } });
+    await admin.topics.configure('kept', { set: { 'retention.ms': `${1e9 + index}` } });
   await waitFor('a new snapshot', () => snapshots().some((name) => !earlier.includes(name)));
 
   const roles = ['controller', 'broker', 'gateway'];
@@ -48,7 +48,7 @@ test('versions and their numbering survive a snapshot and a restart of every pro
 
 test('a load stores each row once although its gateway is killed and the schema gets a new version', async () => {
   // With small batches a chunk takes many writes, so a kill at the sight of new records lands between two of them.
-  await admin.createTopic('loaded', { partitions: 3, config: { ...enforced, 'max.message.bytes': '4096' } });
+  await admin.topics.create('loaded', { partitions: 3, config: { ...enforced, 'max.message.bytes': '4096' } });
   await admin.schemas.set('loaded', buildOrder(fields));
   const lines = jsonLines(60_000);
   const load = (signal) => client.load('loaded', bytesOf(lines), { format: 'ndjson', loadId: 'orders', signal });

@@ -27,7 +27,7 @@ const order = valueCodecOf({ format: 'protobuf', content: v2.protobuf, message: 
 const encode = (value) => order.encode(JSON.stringify(value));
 
 async function create(topic, schema, config = { 'schema.enforce': 'true' }) {
-  await admin.createTopic(topic, { partitions: 1, config });
+  await admin.topics.create(topic, { partitions: 1, config });
   if (schema !== undefined) await schemas.set(topic, schema);
 }
 
@@ -69,7 +69,7 @@ test('versions are added, compared with all earlier ones, forced and deleted', a
   );
 
   await schemas.delete('versions');
-  assert.equal((await admin.describeTopic('versions')).topic.schema, undefined);
+  assert.equal((await admin.topics.describe('versions')).topic.schema, undefined);
   assert.equal((await schemas.set('versions', v1)).version, 5);
 });
 
@@ -110,7 +110,7 @@ test('backward mode allows a new enum value, and a refusal suggests it only wher
   await create('widened', of(1));
   await assert.rejects(schemas.set('widened', of(1, 2)), /set schema.compatibility=backward/);
   await assert.rejects(schemas.set('widened', of(2)), { message: /^(?!.*backward).*no longer allows/ });
-  await admin.alterTopicConfig('widened', { set: { 'schema.compatibility': 'backward' } });
+  await admin.topics.configure('widened', { set: { 'schema.compatibility': 'backward' } });
   assert.partialDeepStrictEqual(await schemas.set('widened', of(1, 2)), { version: 2, forced: false });
   await assert.rejects(schemas.set('widened', of(2)), { code: 'SCHEMA_INCOMPATIBLE' });
   await schemas.set('widened', of(1), { force: true });
@@ -195,7 +195,7 @@ test('a new version and the setting are in effect when their calls return, and t
   await schemas.set('timing', v2);
   await send(encode({ id: 2, quantity: 1, note: 'n' }));
   await send(null);
-  await admin.alterTopicConfig('timing', { set: { 'schema.enforce': 'false' } });
+  await admin.topics.configure('timing', { set: { 'schema.enforce': 'false' } });
   await send(encode({ id: 3 }));
   assert.deepEqual(await storedIds('timing'), [2, undefined, 3]);
 });
@@ -227,7 +227,7 @@ test('a retry of a stored batch gets its first result, although the schema now r
       baseSequence: 0,
     });
   assert.equal(await write(), 0);
-  await admin.alterTopicConfig('retry', { set: { 'schema.enforce': 'true' } });
+  await admin.topics.configure('retry', { set: { 'schema.enforce': 'true' } });
   assert.equal(await write(), 0);
   await schemas.set('retry', v1);
   assert.equal(await write(), 0);

@@ -27,7 +27,7 @@ async function addUser(username, topics = []) {
   await admin.users.set(username, password, { iterations: 4096 });
   const grants = [...ownResources(username), grant('CREATE', 'token', username)];
   await admin.acls.create(grants.map((each) => ({ ...each, principal: `User:${username}` })));
-  for (const topic of topics) await admin.createTopic(topic, { partitions: 3 });
+  for (const topic of topics) await admin.topics.create(topic, { partitions: 3 });
   return { username, password };
 }
 
@@ -63,8 +63,8 @@ test('a user who may only create a topic gets no error for creating it', async (
   await admin.users.set('maker', 'secret', { iterations: 4096 });
   await admin.acls.create({ ...grant('CREATE', 'topic', 'made'), principal: 'User:maker' });
   await using client = await connect({ url: fleet.url, tls, auth: { username: 'maker', password: 'secret' } });
-  assert.equal((await client.admin.createTopic('made', { partitions: 1 })).name, 'made');
-  await assert.rejects(client.admin.describeTopic('made'), denied(/DESCRIBE/));
+  assert.equal((await client.admin.topics.create('made', { partitions: 1 })).name, 'made');
+  await assert.rejects(client.admin.topics.describe('made'), denied(/DESCRIBE/));
 });
 
 test('login returns a token to store, and logout revokes a token', async (t) => {
@@ -154,7 +154,7 @@ test('a wrong password is tried once for all calls, and renewals do not repeat P
   assert.equal(deriveBits.mock.callCount(), 1);
 
   await using wrong = await connect({ url: fleet.url, tls, auth: { ...auth, password: 'wrong' }, ping: false });
-  const calls = [wrong.ping(), wrong.admin.listTopics(), wrong.producer().send('cy', 'x')];
+  const calls = [wrong.ping(), wrong.admin.topics.list(), wrong.producer().send('cy', 'x')];
   const errors = [
     ...(await Promise.all(calls.map((call) => call.catch((error) => error)))),
     await wrong.ping().catch((error) => error),

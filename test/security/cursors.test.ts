@@ -33,7 +33,7 @@ const deny = (user: string, grant: string) =>
 
 /** Adds the partition with this number, and writes a record to it. */
 async function addPartition(topic: string, partition: number): Promise<void> {
-  await admin.addPartitions(topic, partition + 1);
+  await admin.topics.addPartitions(topic, partition + 1);
   await write(topic, partition);
 }
 
@@ -190,7 +190,7 @@ for (const [name, read, limit, options] of streams) {
 test('a cursor of another topic reads nothing, even if that topic had the same name', async () => {
   const other = await callLimitedBy('nothing');
   const call = await callLimitedBy('an allow rule');
-  await admin.deleteTopic(call.topic);
+  await admin.topics.delete(call.topic);
   await cluster.createTopics(call.topic);
   await write(call.topic, 0);
   const reads = keyReads.filter(([name]) => /from a cursor|Last-Event-ID/.test(name));
@@ -214,7 +214,7 @@ test('a cursor does not show whether a denied partition exists', async () => {
 test('rooms and queues need the whole topic, whatever the cursor', async () => {
   const call = await callLimitedBy('an allow rule');
   const queue = 'jobs';
-  await admin.createTopic(queue, { partitions: 1, config: { 'cleanup.policy': 'queue' } });
+  await admin.topics.create(queue, { partitions: 1, config: { 'cleanup.policy': 'queue' } });
   await cluster.grant(call.topic, `READ topic ${queue} 0`);
   const feeds = [
     { room: { name: key } },
@@ -233,7 +233,7 @@ test('rooms and queues need the whole topic, whatever the cursor', async () => {
 
 test('Publish never chooses a new partition that is denied', async () => {
   const { messages, topic } = await callLimitedBy('a deny rule');
-  await admin.addPartitions(topic, 3);
+  await admin.topics.addPartitions(topic, 3);
   const used = new Set();
   for (let round = 0; round < 20; round++) {
     const { receipts } = await messages.publish({ topic, messages: [{ text: 'v' }] });

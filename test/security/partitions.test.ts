@@ -25,7 +25,7 @@ let count = 0;
 /** Creates a topic with two partitions, and a caller who may use only partition 1. */
 async function limitedBy(limit: string, config = {}) {
   const topic = `divided-${count++}`;
-  await admin.createTopic(topic, { partitions: 2, config });
+  await admin.topics.create(topic, { partitions: 2, config });
   for (const partition of [0, 1]) await fleet.waitForLeader(topic, partition);
   const on = (partition = '') =>
     ['READ', 'WRITE'].map((operation) => `${operation} topic ${topic} ${partition}`.trim());

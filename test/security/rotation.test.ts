@@ -36,7 +36,7 @@ test('the CA is replaced under load, without a failed call or a failover', async
   const next = await createAuthority({ name: 'next' });
   const auth = { username, password };
   const leaders = async () =>
-    (await fleet.client.admin.describeTopic('orders')).topic.partitions.map(({ leaderEpoch }) => leaderEpoch);
+    (await fleet.client.admin.topics.describe('orders')).topic.partitions.map(({ leaderEpoch }) => leaderEpoch);
   const epochs = await leaders();
   assert.ok(epochs.length === 3 && epochs.every(Number.isInteger));
 

@@ -26,7 +26,7 @@ test('a restored user logs in with SCRAM-SHA-512', async () => {
   using store = storeDirectory();
   {
     await using original = await startBackedUp(store.path);
-    await original.client.admin.createTopic('orders');
+    await original.client.admin.topics.create('orders');
     await setPassword(original);
     await original.client.admin.backup.sync();
   }

@@ -33,9 +33,9 @@ test(
     three.wipe(1);
     const newcomer = three.restart(1);
     await newcomer;
-    const creating = three.client.admin.createTopic('later');
+    const creating = three.client.admin.topics.create('later');
     await assert.rejects(three.client.ping({ timeoutMs: 8_000 }));
-    assert.deepEqual(await (await three.machines.connect(1, { discoverGateways: false })).admin.listTopics(), []);
+    assert.deepEqual(await (await three.machines.connect(1, { discoverGateways: false })).admin.topics.list(), []);
     await Promise.all([three.restart(2), three.restart(3)]);
     assert.match(await three.refusal(1, newcomer), /belongs to another cluster.*remove-server 1/);
     await creating;

@@ -62,7 +62,7 @@ for (const [last, removed] of [
     await three.write();
     await three.machines.stop(last, 'SIGKILL');
     await three.restart(last);
-    await three.client.admin.createTopic('later');
+    await three.client.admin.topics.create('later');
     await three.assertComplete();
   });
 }

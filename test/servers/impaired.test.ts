@@ -61,7 +61,7 @@ for (const [name, { begin, end, summary, unready }] of Object.entries(faults)) {
     const disk = three.machines.folderOf(3);
     const { admin } = three.client;
     const leads = async () =>
-      (await admin.describeTopic('orders')).topic.partitions.some(({ leaderId }) => leaderId === 3);
+      (await admin.topics.describe('orders')).topic.partitions.some(({ leaderId }) => leaderId === 3);
     assert.ok(await leads());
 
     begin(disk);
@@ -90,7 +90,7 @@ test('when all disks are full, no broker is ready, and reads and deletions get t
   const all = [1, 2, 3];
   await startWithSmallDisks(three, mounts, all);
   const { client } = three;
-  await client.admin.createTopic('large', { partitions: 1 });
+  await client.admin.topics.create('large', { partitions: 1 });
   const producer = client.producer({ compression: 'none' });
   for (let count = 0; count < 12; count++) await producer.send('large', new Uint8Array(1_000_000));
   const untilBrokersReport = async (status) => {
@@ -106,7 +106,7 @@ test('when all disks are full, no broker is ready, and reads and deletions get t
   // A load balancer checks the gateways.
   for (const machine of all) assert.equal(await statusOf(three, machine, 'gateway', '/readyz'), 200);
   assert.equal((await readAll(client, 'orders')).flat().length, 3);
-  await client.admin.deleteTopic('large');
+  await client.admin.topics.delete('large');
 
   await untilBrokersReport(200);
   await three.assertComplete();

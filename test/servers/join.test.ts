@@ -19,7 +19,7 @@ test('a secured server grows to three, which keep every record without the first
   const { admin } = client;
   const recordOf = (value) => ({ topic: 'orders', partition: value % partitions, value });
   const write = (writer, from, to) => writer.producer().send(numbered(from, to).map(recordOf));
-  await admin.createTopic('orders', { partitions });
+  await admin.topics.create('orders', { partitions });
   await write(client, 0, 30);
 
   for (const machine of [2, 3]) await machines.join(machine, await admin.servers.invite());

@@ -37,8 +37,8 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     ({ pid } = await three.found([`--backup.url=file://${machines.directory}/store`]));
     await three.client.admin.queues.create('mail', { partitions: 1 });
     await three.grow(2, 3);
-    await three.client.admin.createTopic('pair', { partitions: 1, replicationFactor: 2 });
-    await three.client.admin.createTopic('solo', { partitions: 1, replicationFactor: 1 });
+    await three.client.admin.topics.create('pair', { partitions: 1, replicationFactor: 2 });
+    await three.client.admin.topics.create('solo', { partitions: 1, replicationFactor: 1 });
     const { succeed } = commandsFor(`${machines.addressOf(1)}:7600`);
     await succeed(['partition', 'move', 'pair', '--to', '1,3']);
     await succeed(['partition', 'move', 'solo', '--to', '3']);

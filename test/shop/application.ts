@@ -24,7 +24,7 @@ export async function setUpShop(site: Site): Promise<void> {
 async function createTopics(site: Site, { topics = {}, queues = {} }: Feature): Promise<void> {
   await using client = await site.connect();
   const shared = { partitions: firstPartitions, ifNotExists: true };
-  for (const [name, config] of Object.entries(topics)) await client.admin.createTopic(name, { ...shared, config });
+  for (const [name, config] of Object.entries(topics)) await client.admin.topics.create(name, { ...shared, config });
   for (const [name, settings] of Object.entries(queues))
     await client.admin.queues.create(name, { ...shared, ...settings });
 }

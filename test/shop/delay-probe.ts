@@ -9,7 +9,7 @@ const intervalMs = 50;
 const codecs = { key: codec.string, value: codec.json() };
 
 export async function createProbeTopic(client: Client): Promise<void> {
-  await client.admin.createTopic(topic, { partitions });
+  await client.admin.topics.create(topic, { partitions });
 }
 
 export class DelayProbe {

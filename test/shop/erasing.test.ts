@@ -84,7 +84,7 @@ async function fill(fleet) {
   const { client } = fleet;
   const settings = Object.assign({}, ...features.map((feature) => ({ ...feature.topics, ...feature.queues })));
   for (const topic of topics)
-    await client.admin.createTopic(topic, {
+    await client.admin.topics.create(topic, {
       partitions: firstPartitions,
       config: { ...settings[topic], erasable: true },
     });

@@ -78,7 +78,7 @@ export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
     for (const name of topicNames) {
       const partitions = await client.admin.listOffsets(name, 'latest');
       // The shop's tables keep their keys in the first partitions.
-      await client.admin.addPartitions(name, partitions.length + 1, { force: true });
+      await client.admin.topics.addPartitions(name, partitions.length + 1, { force: true });
     }
     // Producers take this long to use them.
     await sleep(30_000);

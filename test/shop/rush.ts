@@ -17,7 +17,7 @@ const scaleBytesMax = 512 * mebibyte;
 
 export async function rush(site: Site, restart: () => Promise<void>): Promise<void> {
   await using client = await site.connect();
-  for (const name of [bulkTopic, feedTopic]) await client.admin.createTopic(name, { partitions: 4 });
+  for (const name of [bulkTopic, feedTopic]) await client.admin.topics.create(name, { partitions: 4 });
   await Promise.all(
     tenants.map((name) => client.admin.queues.create(name, { partitions: 1, keepResultsMs: 86_400_000 })),
   );
@@ -46,7 +46,7 @@ export async function rush(site: Site, restart: () => Promise<void>): Promise<vo
   for (const name of tenants) await checkQueue(client, name, counts.rounds - 1);
   await load.stop('SIGKILL');
   print(`The rush has reached ${JSON.stringify(counts)}`);
-  for (const name of [...tenants, bulkTopic, feedTopic]) await client.admin.deleteTopic(name);
+  for (const name of [...tenants, bulkTopic, feedTopic]) await client.admin.topics.delete(name);
 }
 
 async function checkQueue(client: Client, name: string, rounds: number): Promise<void> {

@@ -39,7 +39,7 @@ function offsets(from: number, to: number): number[] {
 
 /** Returns the path of the segment of `orders` that starts at this offset. */
 async function segmentAt(fleet: Fleet, folder: string, baseOffset: number, brokerId = 1): Promise<string> {
-  const { topicId } = (await fleet.client.admin.describeTopic(topic)).topic;
+  const { topicId } = (await fleet.client.admin.topics.describe(topic)).topic;
   return join(
     folder,
     `broker-${brokerId}`,
@@ -72,7 +72,7 @@ async function repair(fleet: Fleet, name: string, ...flags: string[]): Promise<{
 }
 
 function untilFailed({ client }: Fleet, count: number, name = topic): Promise<unknown> {
-  const failed = async () => (await client.admin.describeTopic(name)).failedReplicas.length;
+  const failed = async () => (await client.admin.topics.describe(name)).failedReplicas.length;
   return waitFor(`${count} corrupt replicas`, async () => (await failed()) === count, patiently);
 }
 
@@ -88,7 +88,7 @@ async function errorsOf({ client }: Fleet): Promise<string[]> {
 }
 
 function untilInSync({ client }: Fleet, count: number): Promise<unknown> {
-  const inSync = async () => (await client.admin.describeTopic(topic)).topic.partitions[0]?.inSyncReplicas.length;
+  const inSync = async () => (await client.admin.topics.describe(topic)).topic.partitions[0]?.inSyncReplicas.length;
   return waitFor(`${count} in-sync replicas`, async () => (await inSync()) === count, patiently);
 }
 
@@ -388,7 +388,7 @@ test('coordinators and queues resume after a repair, and groups are listed meanw
   }
   const mail = client.queue('mail');
   for (const value of ['first mail', 'second mail', 'third mail']) await mail.add(value);
-  const idOf = async (name: string) => (await client.admin.describeTopic(name)).topic.topicId;
+  const idOf = async (name: string) => (await client.admin.topics.describe(name)).topic.topicId;
   const corruption = [
     ['group-0', await idOf('__groups')],
     ['payments', await idOf('__transactions')],

@@ -59,7 +59,7 @@ describe('a full disk', needsMount, () => {
       brokers: 1,
       flags: { broker: [`--data.folder=${join(root, 'broker')}`] },
     });
-    await fleet.client.admin.createTopic(topic, { partitions: 1, replicationFactor: 1 });
+    await fleet.client.admin.topics.create(topic, { partitions: 1, replicationFactor: 1 });
   });
 
   after(async () => {
@@ -117,7 +117,7 @@ describe('a full disk', needsMount, () => {
       await using server = start();
       const { url } = await server.ready();
       await using client = await connect({ url });
-      for (const name of ['orders', 'debug']) await client.admin.createTopic(name, { partitions: 1 });
+      for (const name of ['orders', 'debug']) await client.admin.topics.create(name, { partitions: 1 });
       await using stack = new AsyncDisposableStack();
       const producer = await producerGivingUpOn(stack, url, 'DISK_FULL');
       const fill = async (): Promise<void> => {
@@ -131,7 +131,7 @@ describe('a full disk', needsMount, () => {
       });
       assert.notEqual(code, 0);
       assert.match(stdout, /the disk of controller 1 is nearly full .*\n.*the disk of broker 1 is full/);
-      await assert.rejects(client.admin.createTopic('more', { timeoutMs: 500 }), { code: 'DISK_FULL' });
+      await assert.rejects(client.admin.topics.create('more', { timeoutMs: 500 }), { code: 'DISK_FULL' });
     }
     // Another program takes what is left while the server is down.
     assert.throws(() => writeFileSync(join(shared.folder, 'other'), new Uint8Array(sizeMb * 2 ** 20)), /ENOSPC/);
@@ -142,10 +142,10 @@ describe('a full disk', needsMount, () => {
       .ended;
     assert.equal(consumed.code, 0, consumed.stderr);
     assert.match((await fleetmq(['group', 'list', `--url=${url}`]).ended).stdout, /^g +empty/m);
-    await client.admin.alterTopicConfig('debug', { set: { 'retention.ms': '1000' } });
+    await client.admin.topics.configure('debug', { set: { 'retention.ms': '1000' } });
     await using producer = client.producer();
     await producer.send('orders', value);
-    await client.admin.deleteTopic('debug');
+    await client.admin.topics.delete('debug');
     await waitFor('the report to end', async () => (await client.admin.describeCluster()).fullDisks.length === 0);
   });
 });
@@ -160,7 +160,7 @@ test("after a crash on a full disk, the journal leaves the controller's reserve,
     broker: [folderOf('broker'), '--journal.checkpoint-ms=10min'],
   };
   await using fleet = await startTestFleet({ controllers: 1, brokers: 1, flags });
-  await fleet.client.admin.createTopic(topic, { partitions: 20 });
+  await fleet.client.admin.topics.create(topic, { partitions: 20 });
   await using producer = fleet.client.producer();
   for (let i = 0; i < 100; i++) await producer.send({ topic, partition: i % 20, value: new Uint8Array(20_000) });
   for (const role of ['broker', 'controller'] as const) await fleet.processes.kill(role, 1);

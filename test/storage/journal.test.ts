@@ -10,7 +10,7 @@ const topic = 'orders';
 const values = Array.from({ length: 40 }, (_, i) => `order ${String(i).padStart(2, '0')}`);
 
 async function killedAfterWrites(fleet: TestFleet) {
-  const { topicId } = await fleet.client.admin.createTopic(topic, { partitions: 4 });
+  const { topicId } = await fleet.client.admin.topics.create(topic, { partitions: 4 });
   await using producer = fleet.client.producer();
   for (const [i, value] of values.entries()) await producer.send({ topic, partition: i % 4, value });
   await fleet.processes.kill('broker', 1);

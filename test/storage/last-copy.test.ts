@@ -21,12 +21,12 @@ test('P11: a lagging replica does not lead until an operator accepts the data lo
   const flags = { broker: ['--journal.write-bytes=0'] };
   await using fleet = await startTestFleet({ controllers: 1, brokers: 2, flags });
   const { client, processes } = fleet;
-  await client.admin.createTopic(topic, {
+  await client.admin.topics.create(topic, {
     partitions: 1,
     replicationFactor: 2,
     config: { 'min.insync.replicas': '1' },
   });
-  const described = () => client.admin.describeTopic(topic);
+  const described = () => client.admin.topics.describe(topic);
   const { topicId } = (await described()).topic;
   const logOf = (id: number) => path.join(processes.dataFolder, `broker-${id}`, 'partitions', `${topicId}-0`);
   const inSync = async () => (await described()).topic.partitions[0]?.inSyncReplicas;

@@ -70,7 +70,7 @@ test('a server whose directory is replaced rejects writes, serves reads, and nee
   await using stack = new AsyncDisposableStack();
   const data = join(temporaryFolder(stack), 'data');
   await using server = await startServer(data);
-  await server.client.admin.createTopic(topic);
+  await server.client.admin.topics.create(topic);
   await server.client.producer().send(topic, 'before');
   assert.equal(await server.isReady(), true);
 
@@ -96,7 +96,7 @@ test('a server restores the files that it uses while it is written to, and loses
   await using stack = new AsyncDisposableStack();
   const data = temporaryFolder(stack);
   await using server = await startServer(data);
-  await server.client.admin.createTopic(topic, { partitions: 2 });
+  await server.client.admin.topics.create(topic, { partitions: 2 });
   const writer = keepWriting(server.client);
   await writer.more();
 
@@ -111,14 +111,14 @@ test('a server restores the files that it uses while it is written to, and loses
   const restored = () => server.stderr().match(/it has been restored/g)?.length ?? 0;
   await waitFor('the files', () => expected.every(fs.existsSync) && restored() > expected.length);
   await writer.more();
-  await server.client.admin.createTopic('later');
+  await server.client.admin.topics.create('later');
   assert.deepEqual(new Set((await conditionsOf(server.client)).map(({ code }) => code)), new Set(['FILE_RESTORED']));
   const acknowledged = await writer.stop();
   await server.stop('SIGKILL');
 
   await using restarted = await startServer(data);
   assert.deepEqual(await valuesOf(restarted.client), acknowledged);
-  await restarted.client.admin.describeTopic('later');
+  await restarted.client.admin.topics.describe('later');
 });
 
 test('a sealed segment that is deleted, and an active one that is emptied, are repaired without a restart', async () => {
@@ -127,7 +127,10 @@ test('a sealed segment that is deleted, and an active one that is emptied, are r
   const broker = { 'journal.write-bytes': 0, 'broker.scrub-bytes-per-second': 0 };
   await using fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder }, settings: { broker } });
   const { client } = fleet;
-  await client.admin.createTopic(topic, { partitions: 1, config: { 'segment.bytes': '65536', 'retention.ms': '-1' } });
+  await client.admin.topics.create(topic, {
+    partitions: 1,
+    config: { 'segment.bytes': '65536', 'retention.ms': '-1' },
+  });
   const producer = client.producer({ compression: 'none' });
   for (let n = 0; n < 5; n++) await producer.send(topic, String(n).padEnd(40_000));
   // The restart closes the sealed segments, which could otherwise be restored. Scrubbing or retention would open them again.
@@ -160,7 +163,7 @@ test('a sealed segment that is deleted, and an active one that is emptied, are r
 test('a cluster fails over from a broker and a controller that lose their directories, and keeps every record', async () => {
   await using fleet = await startTestFleet({ controllers: 3, brokers: 3 });
   const { client, processes } = fleet;
-  await client.admin.createTopic(topic, { partitions: 3, replicationFactor: 3 });
+  await client.admin.topics.create(topic, { partitions: 3, replicationFactor: 3 });
   const writer = keepWriting(client);
   await writer.more();
   const leaderId = async () =>
@@ -174,7 +177,7 @@ test('a cluster fails over from a broker and a controller that lose their direct
   const lost = async () => (await conditionsOf(client)).filter(({ code }) => code === 'DATA_DIRECTORY_LOST');
   await waitFor('both nodes to report', async () => (await lost()).length === 2, patiently);
   const inSync = async () =>
-    (await client.admin.describeTopic(topic)).topic.partitions.map((each) => each.inSyncReplicas);
+    (await client.admin.topics.describe(topic)).topic.partitions.map((each) => each.inSyncReplicas);
   await waitFor('the failover', async () => !(await inSync()).flat().includes(1), patiently);
   await waitFor('another leader', async () => ![undefined, controllerId].includes(await leaderId()), patiently);
   assert.equal((await raised(client, 'CONTROLLER_UNREACHABLE')).subject, `controller ${controllerId}`);

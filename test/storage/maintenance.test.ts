@@ -34,7 +34,7 @@ async function untilLeft(topic, count) {
 }
 
 test('retention deletes the records that are older than retention.ms', async () => {
-  await client.admin.createTopic('events', { config: { 'retention.ms': 3 * hourMs, 'segment.bytes': 4_096 } });
+  await client.admin.topics.create('events', { config: { 'retention.ms': 3 * hourMs, 'segment.bytes': 4_096 } });
   await write('events', ['old', 'old']);
   clock.advance(2 * hourMs);
   await write('events', ['new', 'new']);
@@ -44,21 +44,21 @@ test('retention deletes the records that are older than retention.ms', async () 
 
 test('compaction keeps the newest record of each key at its offset', async () => {
   const config = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': hourMs };
-  await client.admin.createTopic('prices', { config });
+  await client.admin.topics.create('prices', { config });
   await write('prices', ['tea', 'milk', 'tea', 'tea', 'coffee']);
   clock.advance(2 * hourMs);
   assert.deepEqual(await untilLeft('prices', 3), ['1 milk', '3 tea', '4 coffee']);
 });
 
 test('two replicas that are corrupt in different places repair each other', async () => {
-  await client.admin.createTopic('orders', { replicationFactor: 2, config: { 'segment.bytes': 4_096 } });
+  await client.admin.topics.create('orders', { replicationFactor: 2, config: { 'segment.bytes': 4_096 } });
   const values = [0, 1, 2, 3].map((offset) => `order ${offset}:`.padEnd(4_096, 'x'));
   for (const value of values) await producer.send('orders', value);
   for (const brokerId of [1, 2]) await flip(folder, brokerId, `order ${brokerId}:`);
   const untilCorrupt = (count) =>
     waitFor(
       `${count} corrupt replicas`,
-      async () => (await client.admin.describeTopic('orders')).failedReplicas.length === count,
+      async () => (await client.admin.topics.describe('orders')).failedReplicas.length === count,
     );
   await untilCorrupt(2);
   const { code, err } = await commandsFor(fleet.url).execute(['partition', 'repair', 'orders']);

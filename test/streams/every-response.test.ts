@@ -47,7 +47,7 @@ async function runningServer() {
     assert.ok(!response.errorMessage, response.errorMessage);
     return response;
   };
-  await shared.client.admin.createTopic('small', { partitions: 1 });
+  await shared.client.admin.topics.create('small', { partitions: 1 });
   return shared;
 }
 

@@ -180,7 +180,7 @@ describe('a stream does not read a new partition that its caller may not read', 
       const streams = await open(row, place);
       const denial = { principal: `User:${name}`, allow: false, ...grantOf(`READ topic ${topic} 1`) };
       await cluster.root.admin.createAcls({ acls: [denial] });
-      await client.admin.addPartitions(topic, 2);
+      await client.admin.topics.addPartitions(topic, 2);
       await row.act(place, markOf('secret'), streams, 1);
       await row.act(place, markOf('public'), streams, 0);
       await waitFor('each stream', () => streams.every(({ marks, status }) => marks.has('public') || status));

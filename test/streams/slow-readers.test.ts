@@ -20,7 +20,7 @@ const times = (count, make) => Array.from({ length: count }, (_, index) => make(
 /** Creates the topic for large records. */
 async function writerFor({ url }) {
   const client = await connect({ url, ...patiently });
-  await client.admin.createTopic(topic, { partitions: 1, config: large });
+  await client.admin.topics.create(topic, { partitions: 1, config: large });
   const producer = client.producer({ recordBytes: 15 * mib, compression: 'none' });
   return {
     send: (key, text) => producer.send(topic, text, { key }),

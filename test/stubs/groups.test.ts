@@ -77,7 +77,7 @@ async function join(topic, fields = {}, joinFields = {}) {
 const range = (from, to) => Array.from({ length: to - from }, (_, index) => from + index);
 
 test('a stream starts at a commit in the middle of a batch, also if that is compressed or was made in a transaction', async () => {
-  await fleet.client.admin.createTopic('middle');
+  await fleet.client.admin.topics.create('middle');
   await using producer = fleet.client.producer({ compression: 'zstd' });
   await producer.send(range(0, 100).map(() => ({ topic: 'middle', value: 'x'.repeat(2_000) })));
   const { producerId, producerEpoch } = await rpc.InitTransaction({ transactionalId: 'middle' });

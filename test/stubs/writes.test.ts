@@ -364,5 +364,7 @@ test('labels are stored in a cluster that has had no transaction, and then no lo
     acks: 'ACK_ALL',
   });
   assert.deepEqual(await committedValues(stubs, topicPartition), ['a']);
-  await waitFor("the coordinators' topic", () => fresh.client.admin.describeTopic('__transactions').catch(() => false));
+  await waitFor("the coordinators' topic", () =>
+    fresh.client.admin.topics.describe('__transactions').catch(() => false),
+  );
 });

@@ -15,7 +15,7 @@ const { admin } = fleet.client;
 
 let topics = 0;
 async function newTopic(config = {}) {
-  await admin.createTopic(`t${++topics}`, { partitions: 1, config });
+  await admin.topics.create(`t${++topics}`, { partitions: 1, config });
   return `t${topics}`;
 }
 
@@ -53,8 +53,8 @@ for (const [route, client] of Object.entries({ gateway: fleet.client, direct }))
     test('a recreated topic refuses the old topic ID, and accepts an append without one', async () => {
       const topic = await newTopic();
       const { topicId } = await append(topic, 0, 'old');
-      await admin.deleteTopic(topic);
-      await admin.createTopic(topic, { partitions: 1 });
+      await admin.topics.delete(topic);
+      await admin.topics.create(topic, { partitions: 1 });
       await append(topic, 0, 'new');
       await assert.rejects(append(topic, 1, 'stale', { topicId }), { code: 'TOPIC_NOT_FOUND', message: /recreated/ });
       assert.deepEqual(await valuesOf(topic), ['new']);

@@ -14,8 +14,8 @@ test('P27: racing counters add up exactly while leaders are killed', async (t) =
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3 });
   const { client } = fleet;
   const config = { 'cleanup.policy': 'compact' };
-  await client.admin.createTopic('counters', { partitions: 2, replicationFactor: 3, config });
-  const partitions = async () => (await client.admin.describeTopic('counters')).topic.partitions;
+  await client.admin.topics.create('counters', { partitions: 2, replicationFactor: 3, config });
+  const partitions = async () => (await client.admin.topics.describe('counters')).topic.partitions;
 
   const results = { a: [], b: [], c: [], d: [] };
   const racers = [{ url: fleet.url }, { brokers: fleet.brokers }, { brokers: fleet.brokers }].map((options) => {

@@ -21,7 +21,7 @@ const increment = (count = 0) => count + 1;
 
 let topics = 0;
 async function newTopic(partitions = 1, config = {}, name = `t${++topics}`) {
-  await admin.createTopic(name, { partitions, config: { 'cleanup.policy': 'compact', ...config } });
+  await admin.topics.create(name, { partitions, config: { 'cleanup.policy': 'compact', ...config } });
   return name;
 }
 
@@ -99,7 +99,7 @@ for (const [route, client] of Object.entries({ gateway: fleet.client, direct }))
         await admin.deleteRecords([{ topic, partition: 0, beforeOffset: offset }]);
         return offset;
       };
-      const recreate = () => admin.deleteTopic(topic).then(() => newTopic(1, {}, topic));
+      const recreate = () => admin.topics.delete(topic).then(() => newTopic(1, {}, topic));
       const ifAbsent = (count) => (count === undefined ? 1 : undefined);
       // A broker can learn of the new topic after the gateway has confirmed it.
       for (const wipe of client === direct ? [deleteRecords] : [deleteRecords, recreate]) {
@@ -119,7 +119,7 @@ for (const [route, client] of Object.entries({ gateway: fleet.client, direct }))
       await put(topic, { gone: 1, kept: 2 });
       await using table = await client.table(topic, json);
       const changes = changesOf(table);
-      await admin.deleteTopic(topic);
+      await admin.topics.delete(topic);
       await newTopic(2, {}, topic);
       assert.equal(await table.update('kept', increment), 1);
       assert.deepEqual(contentsOf(table), { kept: 1 });
@@ -279,13 +279,13 @@ test('a record that it cannot use stops the table if onInvalid throws', async ()
 
 test('a table with records cannot get more partitions', async () => {
   const topic = await newTopic(2);
-  await admin.addPartitions(topic, 3);
+  await admin.topics.addPartitions(topic, 3);
   await producer.send(topic, 1, { key: 'k', partition: 2 });
   for (const validateOnly of [true, false]) {
     const refusal = { code: 'INVALID_REQUEST', message: /is compacted.*copy the records/ };
-    await assert.rejects(admin.addPartitions(topic, 4, { validateOnly }), refusal);
+    await assert.rejects(admin.topics.addPartitions(topic, 4, { validateOnly }), refusal);
   }
-  assert.equal((await admin.describeTopic(topic)).topic.partitions.length, 3);
+  assert.equal((await admin.topics.describe(topic)).topic.partitions.length, 3);
 });
 
 test('after partitions are added by force, a key that would move is refused until the partitioner is pinned', async () => {
@@ -293,7 +293,7 @@ test('after partitions are added by force, a key that would move is refused unti
   const [moved, added] = [...'abcdefgh'].filter((key) => partitionOfKey(codec.string.encode(key), 2) === 1);
   await using table = await fleet.client.table(topic, json);
   await table.set(moved, 1);
-  await admin.addPartitions(topic, 2, { force: true });
+  await admin.topics.addPartitions(topic, 2, { force: true });
   await producer.send(topic, 7, { key: added, partition: 1 });
   await table.sync();
   assert.deepEqual(contentsOf(table), { [moved]: 1, [added]: 7 });
@@ -309,7 +309,7 @@ test('a table that has not noticed new partitions cannot overwrite an update in 
   const topic = await newTopic(1);
   const key = [...'abcdefgh'].find((each) => partitionOfKey(codec.string.encode(each), 2) === 1);
   await using early = await fleet.client.table(topic, json);
-  await admin.addPartitions(topic, 2);
+  await admin.topics.addPartitions(topic, 2);
   await using late = await direct.table(topic, json);
   assert.equal(await late.update(key, increment), 1);
   await assert.rejects(early.update(key, increment), { code: 'PARTITIONS_CHANGED', outcomeUnknown: false });

@@ -109,8 +109,8 @@ test(`a tiered topic outgrows its disks tenfold; seed ${testSeed}`, {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3, flags: { broker }, inMemory: true });
   const { client, processes } = fleet;
   const config = { 'remote.storage.enable': 'true', 'local.retention.bytes': '1MiB', 'segment.bytes': '1MiB' };
-  await client.admin.createTopic(topic, { partitions, replicationFactor: 3, config });
-  const partitionsOf = async (name: string) => (await client.admin.describeTopic(name)).topic.partitions;
+  await client.admin.topics.create(topic, { partitions, replicationFactor: 3, config });
+  const partitionsOf = async (name: string) => (await client.admin.topics.describe(name)).topic.partitions;
   const isInSync = async () => {
     const all = await Promise.all([topic, '__transactions'].map(partitionsOf));
     return all.flat().every(({ inSyncReplicas }) => inSyncReplicas.length === 3);
@@ -175,7 +175,7 @@ test(`a tiered topic outgrows its disks tenfold; seed ${testSeed}`, {
 
   await t.test('the topic is deleted, and restored onto the same disks', async () => {
     await client.admin.backup.sync();
-    await client.admin.deleteTopic(topic);
+    await client.admin.topics.delete(topic);
     assert.equal((await restore(client, { topic })).state, 'done');
     assertSameOrder(await readLines(client), lines, ' ');
   });

@@ -12,11 +12,11 @@ const values = numbered(0, 30, 800);
 const anotherCopy = /another copy of this cluster.*backup resume --reclaim/;
 
 const deletions = {
-  deleted: (admin) => admin.deleteTopic('deleted'),
-  shortened: (admin) => admin.alterTopicConfig('shortened', { set: { 'retention.ms': '1' } }),
+  deleted: (admin) => admin.topics.delete('deleted'),
+  shortened: (admin) => admin.topics.configure('shortened', { set: { 'retention.ms': '1' } }),
   truncated: (admin) => admin.deleteRecords([{ topic: 'truncated', partition: 0, beforeOffset: values.length }]),
   disabled: (admin) =>
-    admin.alterTopicConfig('disabled', {
+    admin.topics.configure('disabled', {
       set: { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' },
     }),
 };
@@ -41,7 +41,7 @@ function setUp() {
 
 async function fill({ client }, names = [topic], replicationFactor = 1) {
   for (const name of names) {
-    await client.admin.createTopic(name, { partitions: 1, replicationFactor, config: tiered });
+    await client.admin.topics.create(name, { partitions: 1, replicationFactor, config: tiered });
     await write(client, name, values);
   }
   for (const name of names) await untilOffloaded(client, name);
@@ -103,7 +103,7 @@ test("the original's backup regains the records that a clone deleted before they
   const all = [...values, 'only in a tail'];
   {
     await using production = await site.start('production');
-    await production.client.admin.createTopic('untiered', { partitions: 1, config: { 'segment.bytes': '4096' } });
+    await production.client.admin.topics.create('untiered', { partitions: 1, config: { 'segment.bytes': '4096' } });
     await write(production.client, 'untiered', values);
     await fill(production);
     for (const name of names) await write(production.client, name, all.slice(-1));
@@ -115,7 +115,7 @@ test("the original's backup regains the records that a clone deleted before they
     const { admin } = clone.client;
     await admin.deleteRecords(names.map((name) => ({ topic: name, partition: 0, beforeOffset: all.length })));
     // This ends the tail, although nothing is left to put into its chunk.
-    await admin.alterTopicConfig(topic, { set: { 'retention.ms': '1' } });
+    await admin.topics.configure(topic, { set: { 'retention.ms': '1' } });
     await waitFor('the backup', () => admin.backup.resume(), patiently);
   }
   await using production = await site.start('production');
@@ -144,9 +144,9 @@ test('a first tiered topic that is created after the cloning is not taken for an
 
 /** Raises the metadata version above that in the names of the original's objects. */
 async function overtake({ client: { admin } }) {
-  await admin.createTopic('scratch', { partitions: 1 });
+  await admin.topics.create('scratch', { partitions: 1 });
   for (let index = 0; index < 30; index++)
-    await admin.alterTopicConfig('scratch', { set: { 'retention.ms': String(60_000 + index) } });
+    await admin.topics.configure('scratch', { set: { 'retention.ms': String(60_000 + index) } });
 }
 
 test('resume protects an original that stopped before its next heartbeat', async () => {
@@ -159,7 +159,7 @@ test('resume protects an original that stopped before its next heartbeat', async
   site.copy('broker-1/backup/heartbeats-1');
   const before = remoteObjects(site.store);
   await using clone = await site.start('clone');
-  await clone.client.admin.deleteTopic(topic);
+  await clone.client.admin.topics.delete(topic);
   await outlastRetention(clone);
   assert.deepEqual(
     before.filter((path) => !remoteObjects(site.store).includes(path)),
@@ -172,7 +172,7 @@ test("a clone's shorter retention does not apply to an original that has been st
   using site = setUp();
   await prepare(site, '4min');
   await using clone = await site.start('clone');
-  await clone.client.admin.deleteTopic(topic);
+  await clone.client.admin.topics.delete(topic);
   await clone.broker(1).stop();
   await clone.broker(1).start();
   await outlastRetention(clone);
@@ -190,7 +190,7 @@ test('once the clone is gone, only resume --reclaim frees the store', async () =
     await using _clone = await site.start('clone');
     await expiryProblemOf(production);
   }
-  await production.client.admin.deleteTopic(topic);
+  await production.client.admin.topics.delete(topic);
   await outlastRetention(production);
   assert.notDeepEqual(remoteObjects(site.store), []);
   const reclaim = () => fleetmq(['backup', 'resume', '--reclaim', '--yes'], { FLEETMQ_URL: production.url }).ended;
@@ -207,7 +207,7 @@ test('objects expire after a restart with a shorter retention and a failover', a
   }
   await using fleet = await site.start('production', '1s', 2);
   await fleet.broker(1).stop();
-  await fleet.client.admin.deleteTopic(topic);
+  await fleet.client.admin.topics.delete(topic);
   await untilExpired(site.store);
 });
 
@@ -215,6 +215,6 @@ test('objects expire after the data directory has moved', async () => {
   using site = setUp();
   await prepare(site, '1s');
   await using moved = await site.start('clone');
-  await moved.client.admin.deleteTopic(topic);
+  await moved.client.admin.topics.delete(topic);
   await untilExpired(site.store);
 });

@@ -38,7 +38,7 @@ function untilRemote(name: string) {
   return waitFor(`${name} to leave the disk`, isEmpty, { ...patiently, timeoutMs: 180_000 });
 }
 
-await admin.createTopic(topic, { partitions });
+await admin.topics.create(topic, { partitions });
 {
   await using producer = client.producer({ compression: 'none' });
   for (let index = 0; index < perPartition; index++) {
@@ -46,7 +46,7 @@ await admin.createTopic(topic, { partitions });
     await producer.send(Array.from({ length: partitions }, (_, partition) => ({ ...record, partition })));
   }
 }
-await admin.alterTopicConfig(topic, { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
+await admin.topics.configure(topic, { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
 await untilRemote(topic);
 
 async function kafka(groupId: string, options = {}): Promise<number[]> {
@@ -109,8 +109,8 @@ for (const [name, config] of [
 ]) {
   test(`a trickle with ${name} does not cost objects in every round`, async () => {
     const trickle = name.replaceAll(' ', '-');
-    await admin.createTopic(trickle, { partitions: 1, config: { 'remote.storage.enable': 'true', ...config } });
-    const { topicId } = (await admin.describeTopic(trickle)).topic;
+    await admin.topics.create(trickle, { partitions: 1, config: { 'remote.storage.enable': 'true', ...config } });
+    const { topicId } = (await admin.topics.describe(trickle)).topic;
     await using producer = client.producer({ compression: 'none' });
     const startMs = performance.now();
     for (let index = 0; index < 30; index++) {

@@ -83,7 +83,7 @@ test('an unclean election keeps the remote log, and ends the transaction whose m
     broker,
   });
   const { client } = fleet;
-  const [ahead, behind] = (await client.admin.describeTopic(topic)).topic.partitions[0].replicas;
+  const [ahead, behind] = (await client.admin.topics.describe(topic)).topic.partitions[0].replicas;
   await write(client, topic, values.slice(0, 1));
   await fleet.broker(behind).stop();
   {
@@ -163,7 +163,7 @@ test('after a move, the backup uploads again what the copy missed', async () => 
   const [oldStore, newStore, folder] = ['old', 'new', 'data'].map((name) => join(root.path, name));
   {
     await using fleet = await startTiered(oldStore, { storage: { folder } });
-    await fleet.client.admin.createTopic('orders', { partitions: 1, config: { 'segment.bytes': '4096' } });
+    await fleet.client.admin.topics.create('orders', { partitions: 1, config: { 'segment.bytes': '4096' } });
     await write(fleet.client, 'orders', values);
     await fill(fleet);
   }
@@ -220,7 +220,7 @@ test('the backup does not resume in an emptied store until the lost records have
   rmSync(join(remoteObjects(store.path)[0], '../../..'), { recursive: true });
   await fleet.broker(1).start();
   await assert.rejects(admin.backup.resume(), /lacks the only copy.*remote\.log\.delete\.on\.disable=true/);
-  await admin.alterTopicConfig(topic, {
+  await admin.topics.configure(topic, {
     set: { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' },
   });
   await waitFor('the backup', () => admin.backup.resume(), patiently);

@@ -33,8 +33,8 @@ const original = stack.use(storeDirectory());
 const lost = await (async () => {
   await using fleet = await startTiered(original.path, { broker: { 'backup.chunk-bytes': '4 KiB' } });
   const { client } = fleet;
-  for (const name of ['short', 'mixed']) await client.admin.createTopic(name, { partitions: 1, config: tiered });
-  await client.admin.createTopic('plain', { partitions: 1 });
+  for (const name of ['short', 'mixed']) await client.admin.topics.create(name, { partitions: 1, config: tiered });
+  await client.admin.topics.create('plain', { partitions: 1 });
   await write(client, topic, values);
   await write(client, 'short', values.slice(0, 6));
   await write(client, 'plain', values.slice(0, 40));
@@ -52,8 +52,8 @@ const lost = await (async () => {
   for (const name of [topic, 'short', 'mixed']) await untilOffloaded(client, name);
   await client.admin.backup.sync();
   const [{ clusterId }] = await client.admin.backup.list();
-  const { topicId } = (await client.admin.describeTopic(topic)).topic;
-  const decisionsId = (await client.admin.describeTopic('__transactions')).topic.topicId;
+  const { topicId } = (await client.admin.topics.describe(topic)).topic;
+  const decisionsId = (await client.admin.topics.describe('__transactions')).topic.topicId;
   return { clusterId, topicId, decisionsId, mixed: await readAll(client, 'mixed') };
 })();
 
@@ -300,9 +300,9 @@ test('a failing copy is a condition, retention still applies, and deleting the t
     },
     patiently,
   );
-  await client.admin.alterTopicConfig(topic, { set: { 'retention.bytes': '60000' } });
+  await client.admin.topics.configure(topic, { set: { 'retention.bytes': '60000' } });
   await waitFor('retention', async () => (await startOf(client)) > 30, patiently);
-  await client.admin.deleteTopic(topic);
+  await client.admin.topics.delete(topic);
   await until('the cancellation', ({ state }) => state === 'inactive');
   assert.ok(oldObjects(store.path).every(existsSync));
 });

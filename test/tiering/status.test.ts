@@ -30,7 +30,7 @@ test('sizes and a lasting failure show everywhere', async (t) => {
   using store = storeDirectory();
   await using fleet = await startCluster(store.path);
   const { admin } = fleet.client;
-  await admin.createTopic('plain');
+  await admin.topics.create('plain');
   const { committed } = await createOld(fleet, 'orders');
   assert.match(
     await run(fleet, 'topic describe orders'),

@@ -74,7 +74,7 @@ test('a burst that exceeds the disk moves to the store early, unless the topic k
   const broker = { 'backup.chunk-bytes': '2 MiB', 'limits.disk-headroom-bytes': '2 MiB' };
   await using fleet = await startTiered(store.path, { broker, config: sixHours, memoryBytesMax: 24 * mib });
   const { admin } = fleet.client;
-  await admin.createTopic('local', { partitions: 1, config: { 'remote.storage.enable': 'true' } });
+  await admin.topics.create('local', { partitions: 1, config: { 'remote.storage.enable': 'true' } });
   await writeBytes(fleet, 'local', 8);
   await writeBytes(fleet, topic, 8);
   await admin.backup.sync();
@@ -87,7 +87,7 @@ test('a burst that exceeds the disk moves to the store early, unless the topic k
     (await Array.fromAsync(fleet.client.consumer({ topic, from: 'earliest', until: 'end' }), () => 1)).length,
     208,
   );
-  await admin.alterTopicConfig(topic, { set: { 'local.retention.ms': '1m' } });
+  await admin.topics.configure(topic, { set: { 'local.retention.ms': '1m' } });
   fleet.clock.advance(hourMs);
   await untilOffloaded(fleet.client);
   fleet.clock.advance(hourMs);
@@ -98,7 +98,7 @@ test("a leader with a large disk offloads early for a follower's small one", asy
   using store = storeDirectory();
   const options = { brokers: 2, replicationFactor: 2, broker: { 'backup.chunk-bytes': '2 MiB' }, config: sixHours };
   await using fleet = await startTiered(store.path, options);
-  const { leaderId } = (await fleet.client.admin.describeTopic(topic)).topic.partitions[0];
+  const { leaderId } = (await fleet.client.admin.topics.describe(topic)).topic.partitions[0];
   const leaders = new WeakSet();
   const { firstShort } = DiskPressure.prototype;
   t.mock.method(DiskPressure.prototype, 'firstShort', function (replicas) {
@@ -158,7 +158,7 @@ test('a deleted topic leaves nothing in the store after the steps that erase it'
       (each) => each.isFile() && readFileSync(join(each.parentPath, each.name)).includes('secret'),
     );
   assert.notEqual(holders().length, 0);
-  await client.admin.deleteTopic(topic);
+  await client.admin.topics.delete(topic);
   for (let hour = 0; hour < 25; hour++) {
     await client.admin.backup.sync();
     clock.advance(hourMs);

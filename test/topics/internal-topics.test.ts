@@ -34,15 +34,15 @@ async function useCoordinators() {
 }
 
 test('refuses unsafe settings and operations', async () => {
-  for (const name of names) await assert.rejects(admin.createTopic(name, { config: unsafe }), refused);
+  for (const name of names) await assert.rejects(admin.topics.create(name, { config: unsafe }), refused);
   await useCoordinators();
   for (const topic of names) {
     for (const [name, value] of Object.entries({ ...unsafe, 'schema.enforce': 'true' })) {
-      await assert.rejects(admin.alterTopicConfig(topic, { set: { [name]: value } }), refused);
+      await assert.rejects(admin.topics.configure(topic, { set: { [name]: value } }), refused);
     }
-    await assert.rejects(admin.alterTopicConfig(topic, { remove: ['cleanup.policy'] }), refused);
-    await assert.rejects(admin.addPartitions(topic, 99), refused);
-    await assert.rejects(admin.deleteTopic(topic), refused);
+    await assert.rejects(admin.topics.configure(topic, { remove: ['cleanup.policy'] }), refused);
+    await assert.rejects(admin.topics.addPartitions(topic, 99), refused);
+    await assert.rejects(admin.topics.delete(topic), refused);
     await assert.rejects(admin.deleteRecords([{ topic, partition: 0, beforeOffset: 0 }]), refused);
     await assert.rejects(client.append(topic, 0, [{ value: 'v' }], { expectedOffset: 0 }), refused);
     await assert.rejects(admin.queues.purge(topic), /not a queue/);
@@ -54,8 +54,9 @@ test('accepts the other settings, and does not inherit unsafe defaults', async (
   await admin.clusterConfig.alter({ set: { ...unsafe, 'message.timestamp.type': 'LogAppendTime' } });
   const set = { 'retention.ms': '1', 'retention.bytes': '1', 'segment.bytes': '4096', 'cleanup.policy': 'compact' };
   for (const topic of names) {
-    await admin.alterTopicConfig(topic, { set, remove: ['flush.policy'] });
-    for (const { name, value } of (await admin.describeTopic(topic)).config) assert.notEqual(value, unsafe[name], name);
+    await admin.topics.configure(topic, { set, remove: ['flush.policy'] });
+    for (const { name, value } of (await admin.topics.describe(topic)).config)
+      assert.notEqual(value, unsafe[name], name);
   }
   await useCoordinators();
 });

@@ -20,7 +20,7 @@ async function accepted(names: readonly string[], call: (name: string) => Promis
 async function writeToAll(client: Client, topics: readonly string[]): Promise<void> {
   await using producer = client.producer();
   for (const topic of topics) {
-    const { partitions } = (await client.admin.describeTopic(topic)).topic;
+    const { partitions } = (await client.admin.topics.describe(topic)).topic;
     await Promise.all(partitions.map(({ partition }) => producer.send({ topic, partition, value: 'v' })));
   }
 }
@@ -50,12 +50,12 @@ for (const role of ['controller', 'broker']) {
     const { client } = fleet;
     const { admin } = client;
     await admin.queues.create('jobs', { partitions: 1 });
-    const created = await accepted(namesOf(30), (name) => admin.createTopic(name));
+    const created = await accepted(namesOf(30), (name) => admin.topics.create(name));
     assert.equal(created.length, 5);
     await useCoordinators(client);
 
-    await admin.deleteTopic(created.pop() as string);
-    assert.equal((await accepted(created, (name) => admin.addPartitions(name, 2))).length, 1);
+    await admin.topics.delete(created.pop() as string);
+    assert.equal((await accepted(created, (name) => admin.topics.addPartitions(name, 2))).length, 1);
     await writeToAll(client, ['orders', ...created]);
   });
 }
@@ -67,7 +67,7 @@ test('concurrent creations fill all brokers, and a reassignment to a full one is
     settings: { broker: { 'limits.partitions': 3 } },
   });
   const { admin } = fleet.client;
-  const created = await accepted(namesOf(10), (name) => admin.createTopic(name, { replicationFactor: 1 }));
+  const created = await accepted(namesOf(10), (name) => admin.topics.create(name, { replicationFactor: 1 }));
   assert.equal(created.length, 6);
   await writeToAll(fleet.client, created);
   await assert.rejects(admin.reassignments.start([{ topic: created[0], partition: 0, replicas: [1, 2] }]), {
@@ -88,12 +88,12 @@ test('a broker keeps all its partitions up when its limit is lowered, and accept
     });
   {
     await using fleet = await start(10);
-    await fleet.client.admin.createTopic('orders', { partitions: 6 });
+    await fleet.client.admin.topics.create('orders', { partitions: 6 });
     await fleet.client.admin.queues.create('jobs', { partitions: 1 });
     await writeToAll(fleet.client, ['orders']);
   }
   await using fleet = await start(2);
   await writeToAll(fleet.client, ['orders']);
   await useCoordinators(fleet.client);
-  await assert.rejects(fleet.client.admin.createTopic('more'), { code: 'LIMIT_EXCEEDED' });
+  await assert.rejects(fleet.client.admin.topics.create('more'), { code: 'LIMIT_EXCEEDED' });
 });

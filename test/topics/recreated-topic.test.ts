@@ -10,7 +10,7 @@ const { client } = fleet;
 const recreated = { code: 'TOPIC_NOT_FOUND', message: /deleted and recreated/ };
 
 async function create(topic, prefix, length) {
-  await client.admin.createTopic(topic, { partitions: 1 });
+  await client.admin.topics.create(topic, { partitions: 1 });
   await using producer = client.producer();
   await producer.send(Array.from({ length }, (_, index) => ({ topic, value: `${prefix}${index}` })));
 }
@@ -21,7 +21,7 @@ const committed = async (topic) => (await client.admin.groups.describe(`of-${top
 async function recreate(topic, consumer, length) {
   const assigned = Promise.withResolvers<void>();
   consumer.on('rebalance', (event) => event.assigned.length > 0 && assigned.resolve());
-  await client.admin.deleteTopic(topic);
+  await client.admin.topics.delete(topic);
   await create(topic, 'new', length);
   await assigned.promise;
   // If the partition was revoked meanwhile, the first commit reports that, whatever its offsets.

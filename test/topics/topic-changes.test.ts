@@ -26,10 +26,10 @@ describe('topic changes', () => {
     await using producer = fleet.client.producer();
     const send = (from: number) =>
       Promise.all(Array.from({ length: 20 }, (_, n) => producer.send('anew', `${from + n}`, { key: `k${n}` })));
-    await admin.createTopic('anew', { partitions: 4 });
+    await admin.topics.create('anew', { partitions: 4 });
     await send(0);
-    await admin.deleteTopic('anew');
-    await admin.createTopic('anew', { partitions: 2 });
+    await admin.topics.delete('anew');
+    await admin.topics.create('anew', { partitions: 2 });
     await send(100);
     await send(200);
     const expected = Array.from({ length: 20 }, (_, n) => [`${100 + n}`, `${200 + n}`]).flat();
@@ -48,9 +48,9 @@ describe('topic changes', () => {
       written.push(...values.filter((_, n) => sent[n]?.status === 'fulfilled'));
       return sent.flatMap(({ status }, n) => (status === 'rejected' ? [n] : []));
     };
-    await admin.createTopic('shorter', { partitions: 1 });
+    await admin.topics.create('shorter', { partitions: 1 });
     assert.deepEqual(await send(20_000), []);
-    await admin.alterTopicConfig('shorter', { set: { 'max.message.bytes': '10000' } });
+    await admin.topics.configure('shorter', { set: { 'max.message.bytes': '10000' } });
     assert.deepEqual(await send(20_000), [50]);
     assert.ok(refusals.includes('RECORD_TOO_LARGE'), 'nobody has told it');
     const hasHeard = async (): Promise<boolean> => {
@@ -65,7 +65,7 @@ describe('topic changes', () => {
   test("a producer's batches stay within the cluster's default size limit", async () => {
     const { admin } = fleet.client;
     await admin.clusterConfig.alter({ set: { 'max.message.bytes': '100000' } });
-    await admin.createTopic('short', { partitions: 1 });
+    await admin.topics.create('short', { partitions: 1 });
     await using producer = fleet.client.producer();
     await producer.sendBatch(Array.from({ length: 300 }, () => ({ topic: 'short', value: new Uint8Array(1000) })));
     await producer.flush();
@@ -92,7 +92,7 @@ describe('topic changes', () => {
       const { admin } = fleet.client;
       await using producer = fleet.client.producer();
       const make = async (values: readonly string[]): Promise<void> => {
-        await admin.createTopic('reread', { partitions: 1 });
+        await admin.topics.create('reread', { partitions: 1 });
         for (const value of values) await producer.send('reread', value);
       };
       await make(['old']);
@@ -100,13 +100,13 @@ describe('topic changes', () => {
       const reading = (async () => {
         for await (const { value } of fleet.client.consumer({ ...target, from: 'earliest', value: codec.string })) {
           seen.push(value);
-          await admin.deleteTopic('reread');
+          await admin.topics.delete('reread');
           await make(['new', 'newer']);
         }
       })();
       await assert.rejects(reading, { code: 'TOPIC_NOT_FOUND' });
       assert.deepEqual(seen, ['old']);
-      await admin.deleteTopic('reread');
+      await admin.topics.delete('reread');
     });
   }
 });

@@ -49,7 +49,7 @@ test('in a secured cluster, an audit line has the IDs of its span, and each node
   const variables = (url) => ({ OTEL_EXPORTER_OTLP_ENDPOINT: url, OTEL_EXPORTER_OTLP_HEADERS: 'x-api-key=secret' });
   await using cluster = await start(t, variables, { secure: true });
   const { fleet, receiver, lines } = cluster;
-  await fleet.client.admin.createTopic('audited');
+  await fleet.client.admin.topics.create('audited');
   await fleet.client.producer().send('t', 'x');
   const line = lines.find((each) => each.request?.name === 'audited');
   const spans = await receiver.trace(line.trace_id, 2);

@@ -40,7 +40,7 @@ after(async () => {
 
 /** Returns once the broker leads the topic, so that no retry adds spans to a test's trace. */
 async function createTopic(topic, config = {}) {
-  await fleet.client.admin.createTopic(topic, { partitions: 1, config });
+  await fleet.client.admin.topics.create(topic, { partitions: 1, config });
   await readAll(topic);
   return topic;
 }
@@ -114,7 +114,7 @@ test('one trace runs from the application through the gateway and the broker to 
 });
 
 test('an admin call is traced to the controller', async () => {
-  await assertTree(await inSpan('set up', () => client.admin.createTopic('created')), adminLines('app'));
+  await assertTree(await inSpan('set up', () => client.admin.topics.create('created')), adminLines('app'));
 });
 
 test('a direct client has no gateway span, and acks: leader does not wait for the commit', async () => {

@@ -113,7 +113,7 @@ async function readAll(
 }
 
 async function killLeader(fleet: TestFleet, topic: string): Promise<void> {
-  const { leaderId } = (await fleet.client.admin.describeTopic(topic)).topic.partitions[0] ?? { leaderId: 0 };
+  const { leaderId } = (await fleet.client.admin.topics.describe(topic)).topic.partitions[0] ?? { leaderId: 0 };
   assert.ok(leaderId > 0, `nobody leads ${topic}`);
   await fleet.processes.kill('broker', leaderId);
   await fleet.processes.restart('broker', leaderId);
@@ -123,8 +123,8 @@ async function killLeader(fleet: TestFleet, topic: string): Promise<void> {
 test('a consume-transform-produce loop writes each record exactly once', async (t) => {
   const flags = { broker: ['--transactions.partitions=1', '--groups.partitions=1'] };
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3, flags });
-  await fleet.client.admin.createTopic('in', { partitions: 1, replicationFactor: 3 });
-  await fleet.client.admin.createTopic('out', { partitions: 2, replicationFactor: 3 });
+  await fleet.client.admin.topics.create('in', { partitions: 1, replicationFactor: 3 });
+  await fleet.client.admin.topics.create('out', { partitions: 2, replicationFactor: 3 });
   await using producer = fleet.client.producer();
   const input = new Input(producer);
   input.add(100);

@@ -50,7 +50,7 @@ for (const [name, call] of Object.entries(jobCalls)) {
 
 test('concurrent sends that each create their topic are committed', async () => {
   const values = ['a', 'a', 'b'];
-  const create = () => admin.createTopic('shared', { partitions: 1, ifNotExists: true });
+  const create = () => admin.topics.create('shared', { partitions: 1, ifNotExists: true });
   await producer.transaction((transaction) =>
     Promise.all(values.map((value) => onFirstUse(() => transaction.send('shared', value), create))),
   );
@@ -62,7 +62,7 @@ test("a resent record may have another span's trace context", async () => {
   await producer.transaction((transaction) =>
     onFirstUse(
       () => transaction.send('traced', 'a', { headers: { traceparent: `span ${spans++}` } }),
-      () => admin.createTopic('traced'),
+      () => admin.topics.create('traced'),
     ),
   );
   assert.deepEqual(await readCommitted('traced', 1), ['a']);
@@ -85,7 +85,7 @@ for (const [name, [refused, resent]] of Object.entries(incomplete)) {
     const topic = `incomplete-${name}`;
     const work = async (transaction) => {
       await Promise.allSettled(refused.map((each) => transaction.send({ ...each, topic })));
-      await admin.createTopic(topic);
+      await admin.topics.create(topic);
       for (const each of resent) await transaction.send({ ...each, topic });
     };
     await assert.rejects(producer.transaction(work), notFound);
@@ -98,7 +98,7 @@ test('a transaction aborts if it repeats a list of which a part was written', as
   const work = (transaction) =>
     onFirstUse(
       () => transaction.send(list),
-      () => admin.createTopic('partial'),
+      () => admin.topics.create('partial'),
     );
   await assert.rejects(producer.transaction(work), notFound);
   assert.deepEqual(await read('orders'), []);
@@ -121,7 +121,7 @@ test('a transaction aborts if it cannot remember all the refused records', async
   const work = (transaction) =>
     onFirstUse(
       () => transaction.send(list),
-      () => admin.createTopic('large'),
+      () => admin.topics.create('large'),
     );
   await assert.rejects(roomy.transaction(work), notFound);
 });

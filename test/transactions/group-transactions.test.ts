@@ -28,11 +28,11 @@ describe('group members in transactions', () => {
   });
 
   beforeEach(async () => {
-    for (const topic of ['in', 'out']) await fleet.client.admin.createTopic(topic, { partitions });
+    for (const topic of ['in', 'out']) await fleet.client.admin.topics.create(topic, { partitions });
   });
 
   afterEach(async () => {
-    for (const topic of ['in', 'out']) await fleet.client.admin.deleteTopic(topic);
+    for (const topic of ['in', 'out']) await fleet.client.admin.topics.delete(topic);
   });
 
   after(async () => {

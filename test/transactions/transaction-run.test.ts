@@ -14,7 +14,7 @@ await client.producer().send(['a', 'b'].map((value) => ({ topic: 'in', value }))
 
 /** Copies the input to the topic `name`, and calls `disturb` in the middle of the first transaction. */
 async function copy(name, disturb) {
-  await admin.createTopic(name, { partitions: 1 });
+  await admin.topics.create(name, { partitions: 1 });
   const read = { topic: 'in', from: 'earliest', until: 'end', value: codec.string };
   const consumer = client.consumer({ ...read, group: name, commit: 'manual' });
   let attempts = 0;

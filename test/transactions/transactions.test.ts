@@ -43,7 +43,7 @@ describe('transactions', () => {
 
   const newTopic = async (): Promise<string> => {
     const topic = `t${++topics}`;
-    await fleet.client.admin.createTopic(topic, { partitions: 2, replicationFactor: 3 });
+    await fleet.client.admin.topics.create(topic, { partitions: 2, replicationFactor: 3 });
     return topic;
   };
   const begin = (id: string, timeoutMs?: number) => new TransactionalProducer(transport, id).init(timeoutMs);
@@ -229,7 +229,7 @@ describe('transactions', () => {
     const other = await newTopic();
     await one.send(other, 0, 'gone');
     await one.send(topic, 0, 'stays');
-    await fleet.client.admin.deleteTopic(other);
+    await fleet.client.admin.topics.delete(other);
     await one.commit();
     assert.deepEqual(await read(topic, 0), ['stays']);
   });

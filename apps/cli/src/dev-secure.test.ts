@@ -37,7 +37,7 @@ test('dev --secure restarts with its CA and data, even after the password has ch
     await assert.rejects(connect({ url, tls }), { code: 'UNAUTHENTICATED' });
     const auth = { username, password: readFileSync(passwordFile, 'utf8').trim() };
     await using client = await connect({ url, tls, auth });
-    await client.admin.createTopic('kept');
+    await client.admin.topics.create('kept');
     await client.producer().send('kept', 'one');
     await client.admin.users.set(username, 'another password');
   }

@@ -151,9 +151,9 @@ export async function createIfMissing(
   { admin }: Client,
   topic: string,
 ): Promise<void> {
-  if ((await admin.listTopics({ prefix: topic })).some(({ name }) => name === topic)) return;
+  if ((await admin.topics.list({ prefix: topic })).some(({ name }) => name === topic)) return;
   try {
-    await admin.createTopic(topic);
+    await admin.topics.create(topic);
     await say(terminal, options, `created topic ${topic}`);
   } catch (error) {
     if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;

@@ -36,7 +36,7 @@ async function run({ url, brokers, kill }: Cluster): Promise<boolean> {
   const flights = await readFlights();
   const topic = `flights-${Date.now()}`;
   await using mq = await connect({ url });
-  await mq.admin.createTopic(topic, { partitions, replicationFactor: 3 });
+  await mq.admin.topics.create(topic, { partitions, replicationFactor: 3 });
   say(
     `created topic ${topic}: ${partitions} partitions, 3 replicas each; producing ${flights.length} records with ACK_ALL`,
   );

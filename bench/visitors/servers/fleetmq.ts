@@ -14,7 +14,7 @@ export async function serveWithFleetMq(
   client: Endpoint['client'],
 ): Promise<PushServer> {
   const { backend, node, url } = server;
-  await backend.admin.createTopic(topic);
+  await backend.admin.topics.create(topic);
   const producer = backend.producer();
   const refs = new Map<string, string>();
   const writers = new Map<string, (chunk: string) => Promise<unknown>>();
@@ -32,7 +32,7 @@ export async function serveWithFleetMq(
     send: (room, message) => writers.get(room)?.(message) ?? producer.send(topic, message, { key: room }),
     async startAnswers(rooms) {
       const config = { 'retention.ms': '7200000', 'segment.ms': '3600000', erasable: 'true' };
-      await backend.admin.createTopic(streamTopic, { config });
+      await backend.admin.topics.create(streamTopic, { config });
       await backend.admin.queues.create(queueName, { keepResultsMs: 3_600_000, streamTopic });
       const queue = backend.queue(queueName);
       for (const room of rooms) {

@@ -59,7 +59,7 @@ test('a new group starts at the earliest record, and unknown options are refused
   await assert.rejects(start([root({ strict: false })]), /does not accept "strict"/);
   await using app = await start([root()]);
   const client = app.get(Client);
-  await client.admin.createTopic('existing');
+  await client.admin.topics.create('existing');
   await client.producer().send('existing', 'old');
   const consumer = client.consumer({ group: 'new', topic: 'existing', until: 'end', value: codec.string });
   assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), ['old']);

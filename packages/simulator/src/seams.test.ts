@@ -33,7 +33,7 @@ const numbers = (count: number): number[] => Array.from({ length: count }, (_, i
 async function runOnce(): Promise<{ readonly events: number; readonly nowMs: number }> {
   const fleet = await startFleet(2);
   const viaGateway = fleet.client('gateway');
-  await fleet.run(viaGateway.admin.createTopic('t', { partitions: 1, replicationFactor: 2 }));
+  await fleet.run(viaGateway.admin.topics.create('t', { partitions: 1, replicationFactor: 2 }));
   const direct = fleet.client('brokers');
   await fleet.run(send(viaGateway, 0, 500));
   await fleet.run(send(direct, 500, 500));
@@ -55,7 +55,7 @@ describe('production nodes on virtual time', () => {
   test('idle brokers set few timers', async () => {
     const fleet = await startFleet(2);
     const client = fleet.client('gateway');
-    await fleet.run(client.admin.createTopic('t', { partitions: 10, replicationFactor: 2 }));
+    await fleet.run(client.admin.topics.create('t', { partitions: 10, replicationFactor: 2 }));
     await fleet.run(send(client, 0, 100));
     await fleet.run(client.close());
     await fleet.pass(10_000);
@@ -71,7 +71,7 @@ describe('production nodes on virtual time', () => {
   test('a broker keeps its acknowledged records after a power loss, and transfers leadership when it stops', async () => {
     const fleet = await startFleet(3);
     const client = fleet.client('gateway');
-    await fleet.run(client.admin.createTopic('t', { partitions: 1, assignments: [[1, 2, 3]] }));
+    await fleet.run(client.admin.topics.create('t', { partitions: 1, assignments: [[1, 2, 3]] }));
     await fleet.run(send(client, 0, 200));
     fleet.crashBroker(1);
     await fleet.run(send(client, 200, 200));

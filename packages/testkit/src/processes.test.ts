@@ -7,7 +7,7 @@ import { startTestFleet } from './processes.ts';
 test('every reader sees each acknowledged record once and in order after a broker crashes under load', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3 });
   const { client, processes } = fleet;
-  await client.admin.createTopic('t', { partitions: 3, replicationFactor: 3 });
+  await client.admin.topics.create('t', { partitions: 3, replicationFactor: 3 });
   await using direct = await connect({ brokers: fleet.brokers });
   const live: string[][] = [[], [], []];
   const total = 3000;

@@ -82,7 +82,7 @@ const memoryFolderBytesMin = 1024 ** 3;
  *   the call.
  * @example
  * await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
- * await fleet.client.admin.createTopic('orders');
+ * await fleet.client.admin.topics.create('orders');
  */
 export function startTestFleet(options: TestFleetOptions & { readonly secure: true }): Promise<TestFleet & Secured>;
 export function startTestFleet(options?: TestFleetOptions): Promise<TestFleet>;

@@ -62,7 +62,7 @@ export const suite: Suite = {
 
     const fileOf = (name: string) => join(directory, `${name}.events`);
     for (const name of clients) {
-      await fleet.client.admin.createTopic(name, { partitions });
+      await fleet.client.admin.topics.create(name, { partitions });
       writeFileSync(fileOf(name), '');
       const args = [ports.map((port) => `127.0.0.1:${port}`).join(), name, `${partitions}`, fileOf(name)];
       const stop = new AbortController();

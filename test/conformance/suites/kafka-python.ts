@@ -50,7 +50,7 @@ export const suite: Suite = {
     const cwd = await downloadSources(python);
     const { fleet, address } = await startCluster();
     // One test relies on its own Kafka's `num.partitions=4` for this topic.
-    await fleet.client.admin.createTopic('transactional_test_topic', { partitions: 4 });
+    await fleet.client.admin.topics.create('transactional_test_topic', { partitions: 4 });
     // The tests require KAFKA_ROOT to exist, but run nothing from it.
     const env = { KAFKA_URI: `kafka://${address}`, KAFKA_VERSION: '4.1.0', KAFKA_ROOT: directory };
     for (const module of modules) {

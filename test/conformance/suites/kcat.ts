@@ -54,7 +54,7 @@ export const suite: Suite = {
     });
 
     await check('a group resumes at its committed offsets', async () => {
-      await fleet.client.admin.createTopic('orders', { partitions: 3 });
+      await fleet.client.admin.topics.create('orders', { partitions: 3 });
       for (const half of [lines.slice(0, 1_000), lines.slice(1_000)]) {
         await kcat('-P -t orders -X sticky.partitioning.linger.ms=0', half.join('\n'));
         const read = await kcat('-G billing -e -X auto.offset.reset=earliest orders');
@@ -65,7 +65,7 @@ export const suite: Suite = {
     await check('SCRAM over TLS', async () => {
       const secured = await startCluster({ secure: true });
       const { caFile, user, password } = secured.fleet.security ?? assert.fail();
-      await secured.fleet.client.admin.createTopic('secrets');
+      await secured.fleet.client.admin.topics.create('secrets');
       const login = ['security.protocol=SASL_SSL', `ssl.ca.location=${caFile}`];
       const kcatWith = (secret, bits = 256) =>
         kcatAt(

@@ -121,7 +121,7 @@ export const suite: Suite = {
       },
     );
     await check('the settings are copied', async () => {
-      const { config } = (await fleet.client.admin.describeTopic(topic)).topic;
+      const { config } = (await fleet.client.admin.topics.describe(topic)).topic;
       assert.partialDeepStrictEqual(config, settings);
     });
     await check("a large record is copied and compressed, and the page's check shows that", async () => {

@@ -8,7 +8,7 @@ const topics = { orders: 6, payments: 6, 'page-views': 12, shipments: 3, invento
 
 /** Writes and reads until the result is disposed of. */
 export async function startSampleTraffic(client: Client): Promise<AsyncDisposable> {
-  for (const [topic, partitions] of Object.entries(topics)) await client.admin.createTopic(topic, { partitions });
+  for (const [topic, partitions] of Object.entries(topics)) await client.admin.topics.create(topic, { partitions });
   const stopping = new AbortController();
   const producer = client.producer({ value: codec.json(), lingerMs: 50 });
   let id = 0;

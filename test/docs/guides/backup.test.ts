@@ -44,13 +44,13 @@ describe('the backup guides', { skip: seaweedSkip() || needsLinux.skip }, () => 
   }
 
   async function createOrders(client, values: string[]) {
-    await client.admin.createTopic('orders', { partitions: 1 });
+    await client.admin.topics.create('orders', { partitions: 1 });
     await write(client, 'orders', values);
     await client.admin.backup.sync();
   }
 
   async function deleteOrders({ admin }) {
-    await admin.deleteTopic('orders');
+    await admin.topics.delete('orders');
     await admin.backup.sync();
   }
 

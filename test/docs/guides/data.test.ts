@@ -24,7 +24,7 @@ const needsDuckDb = { skip: spawnSync('duckdb', ['--version']).status !== 0 && '
 
 /** Each page starts without topics, and with these files. */
 async function open(page, files) {
-  for (const { name } of await admin.listTopics()) await admin.deleteTopic(name);
+  for (const { name } of await admin.topics.list()) await admin.topics.delete(name);
   const guide = new Guide(page, { env: { FLEETMQ_URL: fleet.url } });
   for (const [name, content] of Object.entries(files)) writeFileSync(join(guide.directory, name), content);
   return guide;
@@ -52,7 +52,7 @@ test('loading', needsBash, async () => {
 
 test('querying', needsBash, async (t) => {
   await using guide = await open('docs/using/querying.md', { 'airports.csv': 'iata,city\nSFO,San Francisco\n' });
-  for (const topic of ['logs', 'flights', 'orders']) await admin.createTopic(topic, { partitions: 1 });
+  for (const topic of ['logs', 'flights', 'orders']) await admin.topics.create(topic, { partitions: 1 });
   const timeouts = Array.from({ length: 60 }, (_, index) => ({ level: 'error', message: `timeout ${index}` }));
   await send('logs', [...timeouts, { level: 'info', message: 'started' }]);
   await producer.send('flights', { origin: 'SFO', delay: 5 }, { key: 'old', timestamp: Date.now() - 7_200_000 });
@@ -80,7 +80,7 @@ test('querying', needsBash, async (t) => {
   const appended = [];
   const feed = guide.js('client.events', {
     reloadTopics: () => send('logs', ['new']),
-    append: (text) => appended.push(text) && admin.createTopic('extra'),
+    append: (text) => appended.push(text) && admin.topics.create('extra'),
     update: (kind, detail) => assert.ok(kind !== 'topic_created', JSON.stringify(detail)),
   });
   await assert.rejects(feed, /extra/);

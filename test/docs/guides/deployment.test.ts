@@ -79,7 +79,7 @@ describe('the deployment guide', { skip: needsLinux.skip || lacksSystemd }, () =
     await guide.run(upgrades.take('systemctl restart'));
     upgrades.end();
     await using client = await connect({ url: `${network}2:7600` });
-    const { topic } = await client.admin.describeTopic('orders');
+    const { topic } = await client.admin.topics.describe('orders');
     for (const { inSyncReplicas } of topic.partitions) assert.deepEqual(inSyncReplicas.toSorted(), ids);
     assert.equal((await broker.ended).code, 0);
   });

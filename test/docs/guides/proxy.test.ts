@@ -62,7 +62,7 @@ for (const secure of [false, true]) {
 
     /** Sends each value once a consumer has received the one before. */
     async function assertFollows(client, topic: string, values: Uint8Array[]) {
-      await fleet.client.admin.createTopic(topic, { partitions: 1, config: { 'max.message.bytes': '4000000' } });
+      await fleet.client.admin.topics.create(topic, { partitions: 1, config: { 'max.message.bytes': '4000000' } });
       await using producer = client.producer({ compression: 'none' });
       await using consumer = client.consumer({ topic, from: 'earliest' });
       const records = consumer[Symbol.asyncIterator]();
@@ -98,7 +98,7 @@ for (const secure of [false, true]) {
 
     for (const name of Object.keys(servers)) {
       test(`behind ${name}, the gateway sees a client's own address, whatever the client claims`, async () => {
-        await fleet.client.admin.createTopic(name);
+        await fleet.client.admin.topics.create(name);
         const headers = { 'content-type': 'application/json', 'x-forwarded-for': '192.0.2.1' };
         const auth = secure ? `${fleet.security.user}:${fleet.security.password}` : undefined;
         const options = { method: 'POST', localAddress: '127.0.0.2', headers, auth };

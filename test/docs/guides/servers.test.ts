@@ -64,7 +64,7 @@ describe('a cluster of servers', needsLinux, () => {
     const auth = { username: 'admin', password: read('m1/security/admin.password').trim() };
     const login = { tls: { ca: read('m1/security/ca.crt') }, auth, timeoutMs: 120_000 };
     client = await connect({ url, ...login });
-    await client.admin.createTopic('orders', { partitions: 3 });
+    await client.admin.topics.create('orders', { partitions: 3 });
     await write();
     await client.close();
     await kill(1);
@@ -131,7 +131,7 @@ describe('a cluster of servers', needsLinux, () => {
       'both warnings',
       async () => (await hasCondition('BACKUP_STORE_NOT_SHARED')) && hasCondition('CANNOT_LOSE_SERVER'),
     );
-    await client.admin.createTopic('later', { partitions: 3 });
+    await client.admin.topics.create('later', { partitions: 3 });
     await kill(2);
     await write('later');
     await write();

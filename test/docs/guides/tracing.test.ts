@@ -24,7 +24,7 @@ test("the tracing guide's setup and code give the trace that it shows", needsBas
   const { ready } = await serve(guide, guide.take('fleetmq dev'));
   guide.replace['localhost:7600'] = ready.gateway.url;
   const untraced = stack.use(await connect({ url: ready.gateway.url }));
-  await untraced.admin.createTopic('orders', { partitions: 1 });
+  await untraced.admin.topics.create('orders', { partitions: 1 });
   await untraced.producer().send('orders', 'not traced');
 
   const charge = () => inSpan('charge card', () => undefined);

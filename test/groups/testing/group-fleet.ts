@@ -18,7 +18,7 @@ export async function startGroupFleet(sessionTimeout = '5min'): Promise<GroupFle
   const fleet = await startFleet({ settings: { broker: groups } });
   return {
     fleet,
-    make: (topic) => fleet.client.admin.createTopic(topic, { partitions }),
+    make: (topic) => fleet.client.admin.topics.create(topic, { partitions }),
     async fill(topic, from, to) {
       await using producer = fleet.client.producer();
       const values = Array.from({ length: to - from }, (_, index) => from + index);

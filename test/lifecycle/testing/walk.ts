@@ -118,7 +118,7 @@ export async function prepareWalk(cluster: HeldCluster, stack: AsyncDisposableSt
 export async function createFixtures({ urls, security, controller }: HeldCluster): Promise<ClusterFacts> {
   const { topic, queue, group } = fixtures;
   await using client = await connectAdministrator({ url: urls.gateway }, security);
-  await client.admin.createTopic(topic, { partitions: 1, config: { erasable: 'true' } });
+  await client.admin.topics.create(topic, { partitions: 1, config: { erasable: 'true' } });
   await client.admin.queues.create(queue, { partitions: 1, keepResultsMs: 3_600_000 });
   await client.producer().send(topic, '{}', { key: 'key' });
   await client.queue(queue).add('job');

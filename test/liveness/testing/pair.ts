@@ -15,7 +15,7 @@ interface PairOptions {
 }
 
 export async function startPair(stack: AsyncDisposableStack, { name, admin, peer, subject, leaseMs }: PairOptions) {
-  await admin.createTopic(name, { partitions: 1 });
+  await admin.topics.create(name, { partitions: 1 });
   await admin.queues.create(`${name}-jobs`, { ...(leaseMs && { leaseMs }) });
   await stack.use(peer.producer()).send(name, 'record');
   const queue = peer.queue(`${name}-jobs`);

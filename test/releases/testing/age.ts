@@ -13,7 +13,7 @@ const canaries = {
 export async function age({ client, clock }, days) {
   await using producer = client.producer({ compression: 'none' });
   for (const [topic, config] of Object.entries(canaries)) {
-    await client.admin.createTopic(topic, { config });
+    await client.admin.topics.create(topic, { config });
     for (let n = 0; n < 4; n++) await producer.send(topic, 'x'.repeat(3000), { key: 'k' });
   }
   clock.advance(days * 86_400_000);
@@ -23,6 +23,6 @@ export async function age({ client, clock }, days) {
       return (await readAll(client, topic)).length < 4;
     };
     await waitFor(`maintenance of ${topic}`, isCleaned, { intervalMs: 200, retryErrors: true });
-    await client.admin.deleteTopic(topic);
+    await client.admin.topics.delete(topic);
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 /** Returns a function that says whether a segment of the topic has a text. It may throw while a segment is being replaced. */
 export async function segmentSearch({ admin }, folder, topic) {
-  const { topicId } = (await admin.describeTopic(topic)).topic;
+  const { topicId } = (await admin.topics.describe(topic)).topic;
   const pattern = join(folder, `*/partitions/${topicId}-*/*.log`);
   return (text) => globSync(pattern).some((path) => readFileSync(path).includes(text));
 }

@@ -24,13 +24,13 @@ await admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 2 }]);
 await write(client, 'gone', ['deleted']);
 await using producer = client.producer();
 for (const value of numbered(0, 60, 500)) await producer.send({ topic: 'prices', key: 'tea', value });
-const { topicId } = (await admin.describeTopic('prices')).topic;
+const { topicId } = (await admin.topics.describe('prices')).topic;
 await waitFor('a base', async () => {
   await admin.backup.sync();
   const chunks = objectsOf(store.path, 'chunks').filter((path) => path.includes(topicId));
   return new Set(chunks.map((path) => path.split(topicId)[1]?.split('-')[2])).size > 1;
 });
-await admin.deleteTopic('gone');
+await admin.topics.delete('gone');
 await using transactional = client.transactionalProducer({ transactionalId: 'billing' });
 for (const offset of [3, 4]) {
   await transactional.transaction(async (transaction) => {

@@ -82,7 +82,7 @@ for await (const _ of reader) {
   break;
 }
 
-await client.admin.createTopic('loaded', topics.transactions);
+await client.admin.topics.create('loaded', topics.transactions);
 await client.load('loaded', Buffer.from(load.text), load.options);
 await client.admin.users.set(user.name, user.password);
 await client.admin.acls.create([acl]);
@@ -101,12 +101,12 @@ const worker = queue.work(async ({ value }) => {
 await worker.done;
 
 const enforcing = { partitions: 1, config: { ...topics.transactions.config, 'schema.enforce': 'true' } };
-for (const topic of ['json', 'protobuf']) await client.admin.createTopic(topic, enforcing);
+for (const topic of ['json', 'protobuf']) await client.admin.topics.create(topic, enforcing);
 for (const jsonSchema of jsonSchemas) await client.admin.schemas.set('json', { jsonSchema });
 await client.admin.schemas.set('protobuf', buildOrder(protobuf.fields));
 await producer.send('protobuf', protobuf.record);
 
-await client.admin.createTopic('stock', { ...topics.compacted, partitions: 3 });
+await client.admin.topics.create('stock', { ...topics.compacted, partitions: 3 });
 const stock = await client.table('stock', { key: codec.string, value: codec.json() });
 for (const key of ['coffee', 'tea', 'milk']) await stock.set(key, 10);
 await stock.update('coffee', (count) => count - 1);
@@ -131,7 +131,7 @@ await fleet[Symbol.asyncDispose]();
 
 // A shutdown empties the journal, so the files are read from a running cluster, as a crash would leave them.
 const running = await start({ 'journal.checkpoint-ms': '10min' });
-await running.client.admin.createTopic('journaled', topics.transactions);
+await running.client.admin.topics.create('journaled', topics.transactions);
 for (const value of journaled) await running.client.producer({ compression: 'none' }).send('journaled', value);
 
 const files = pack(folder);

@@ -13,16 +13,16 @@ export async function writeServers(checkout) {
   const client = await machines.connect(1);
   const { admin } = client;
   const config = { 'retention.ms': '-1' };
-  await admin.createTopic('orders', { partitions: 1, config });
+  await admin.topics.create('orders', { partitions: 1, config });
   await write(client, 'orders', serverValues);
-  await admin.createTopic('single', { partitions: 1, replicationFactor: 1, config: { 'min.insync.replicas': '1' } });
+  await admin.topics.create('single', { partitions: 1, replicationFactor: 1, config: { 'min.insync.replicas': '1' } });
 
   const invite = () => admin.servers.invite({ lifetimeMs: dayMs });
   const invitations = { used: await invite(), unused: await invite() };
   await machines.join(2, invitations.used);
   await machines.join(3, await invite());
   await untilCanLoseServer(client);
-  await admin.createTopic('placed', {
+  await admin.topics.create('placed', {
     assignments: [
       [3, 2, 1],
       [3, 2, 1],

@@ -43,12 +43,12 @@ export async function writeSpilled(startFleet) {
 
 /** Keeps the fixture small. */
 async function compactState({ admin }) {
-  await admin.alterTopicConfig(stateTopic, { set: { 'max.compaction.lag.ms': 1 } });
+  await admin.topics.configure(stateTopic, { set: { 'max.compaction.lag.ms': 1 } });
   await waitFor('the compaction of the state', async () => {
     const partitions = await admin.listOffsets(stateTopic, 'latest', { sizes: true });
     return partitions.every(({ sizeBytes }) => sizeBytes < 200_000);
   });
-  await admin.alterTopicConfig(stateTopic, { remove: ['max.compaction.lag.ms'] });
+  await admin.topics.configure(stateTopic, { remove: ['max.compaction.lag.ms'] });
 }
 
 async function complete(client, name, jobs) {
@@ -77,7 +77,7 @@ async function writeLostResults(client) {
 }
 
 async function writeStream(client) {
-  await client.admin.createTopic('answers-output', { config: { 'retention.ms': '-1' } });
+  await client.admin.topics.create('answers-output', { config: { 'retention.ms': '-1' } });
   await client.admin.queues.create('answers', { streamTopic: 'answers-output', keepResultsMs: keptMs });
   const queue = client.queue('answers');
   await using _worker = queue.work(async (job) => {

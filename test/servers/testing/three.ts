@@ -31,7 +31,7 @@ export class ThreeServers implements AsyncDisposable {
         auth: { username: 'admin', password: secret('admin.password').trim() },
       };
     this.client = await this.connect();
-    await this.client.admin.createTopic('orders', { partitions });
+    await this.client.admin.topics.create('orders', { partitions });
     await this.write();
     return ready;
   }

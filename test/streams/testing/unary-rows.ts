@@ -42,7 +42,7 @@ async function repeat(count, act) {
 }
 
 async function record({ client, name, text }) {
-  await client.admin.createTopic(name, { partitions: 1 });
+  await client.admin.topics.create(name, { partitions: 1 });
   await client.producer({ compression: 'none' }).send(name, text(megabyte), { key });
 }
 
@@ -81,13 +81,15 @@ const schedule = ({ name, text }, index = 0) => ({
 /** One topic with a name of the greatest length, which responses repeat for each partition. */
 async function wideTopic({ client, name }) {
   const topic = longName(name, 0, 249);
-  await client.admin.createTopic(topic, { partitions: 250 });
+  await client.admin.topics.create(topic, { partitions: 250 });
   return { topic, partitions: times(250, (partition) => ({ topic, partition })) };
 }
 
 /** Creating them is slow, so the rows that list topics share them. */
 const manyTopics = ({ client }) =>
-  repeat(500, (index) => client.admin.createTopic(longName('many', index, 249), { partitions: 1, ifNotExists: true }));
+  repeat(500, (index) =>
+    client.admin.topics.create(longName('many', index, 249), { partitions: 1, ifNotExists: true }),
+  );
 
 export const unaryRows = [
   {
@@ -169,7 +171,7 @@ export const unaryRows = [
   {
     method: metadata.getSchema,
     async prepare({ client, call, name, text }) {
-      await client.admin.createTopic(name, { partitions: 1 });
+      await client.admin.topics.create(name, { partitions: 1 });
       const content = Buffer.from(JSON.stringify({ description: text(250_000).replaceAll('\0', ' ') }));
       await call(admin.setSchema, { name, definition: { format: SchemaFormat.JSON_SCHEMA, content } });
     },
@@ -193,7 +195,7 @@ export const unaryRows = [
   {
     method: consumer.listGroups,
     async prepare({ client, call, name }) {
-      await client.admin.createTopic(name, { partitions: 1 });
+      await client.admin.topics.create(name, { partitions: 1 });
       const offsets = [{ topicPartition: { topic: name } }];
       await repeat(1_000, (index) => call(consumer.commitOffsets, { groupId: longName(name, index, 1_000), offsets }));
     },

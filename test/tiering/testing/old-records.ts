@@ -17,7 +17,7 @@ export const startCluster = (directory: string, brokers = 1) =>
  * empty. Every third transaction is aborted. Nothing has been read, so the broker has nothing cached.
  */
 export async function createOld({ client }: Fleet, topic: string, { old = 1, timeOf = (index: number) => index } = {}) {
-  await client.admin.createTopic(topic, { partitions: old + 1, config: tiered });
+  await client.admin.topics.create(topic, { partitions: old + 1, config: tiered });
   await using producer = client.transactionalProducer({ transactionalId: topic, compression: 'none' });
   const startMs = Date.now() - 3_600_000;
   const all = Array.from({ length: 15 }, (_, index) => ({

@@ -8,7 +8,7 @@ async function traceClick({ url, receiverUrl, topic }) {
   const provider = startApp('browser', receiverUrl, new StackContextManager());
   const tracing = openTelemetry();
   const client = await connect({ url, tracing });
-  const admin = await inSpan('set up', () => client.admin.createTopic(`${topic}-archive`));
+  const admin = await inSpan('set up', () => client.admin.topics.create(`${topic}-archive`));
   const click = await inSpan('click', () => client.producer().send(topic, 'one coffee'));
   for await (const record of client.consumer({ topic, from: 'earliest', until: 'end' })) {
     await tracing.process(record, () => inSpan('render', () => undefined));

@@ -14,7 +14,7 @@ const { execute, succeed } = commandsFor(fleet.url);
 /** Every run ends at its record count, long before its duration. */
 const argsOf = (line) => `bench -d 10m ${line}`.split(' ');
 const countsOf = ({ results }) => results.map(({ name, records, bytes }) => [name, records, bytes]);
-const temporaryTopics = () => admin.listTopics({ prefix: 'fleetmq-bench-' });
+const temporaryTopics = () => admin.topics.list({ prefix: 'fleetmq-bench-' });
 const readAll = (topic) => succeed(['consume', topic, '--from', 'earliest', '--until', 'end', '-f', '%k=%s ']);
 
 test('every phase counts its records, and the temporary topic is deleted', async () => {

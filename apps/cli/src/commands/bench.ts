@@ -78,7 +78,7 @@ export async function bench(terminal: Terminal, options: BenchOptions): Promise<
 
   await withClient(terminal, options, (client) =>
     withTopic(terminal, options, client, async (topic) => {
-      const { partitions } = (await client.admin.describeTopic(topic)).topic;
+      const { partitions } = (await client.admin.topics.describe(topic)).topic;
       const replicas = partitions[0]?.replicas.length ?? 0;
       const needsConsent = writes && options.topic !== undefined;
       if (needsConsent && !(await confirm(terminal, options, { action, plain: { topic } }))) return;
@@ -145,7 +145,7 @@ async function withTopic(
   let failure: unknown;
   try {
     const settings = { ...temporaryConfig, ...Object.fromEntries(config) };
-    await admin.createTopic(topic, { partitions, config: settings, ...(replicationFactor && { replicationFactor }) });
+    await admin.topics.create(topic, { partitions, config: settings, ...(replicationFactor && { replicationFactor }) });
     mayExist = true;
     await say(terminal, options, `created temporary topic ${topic}`);
     await use(topic);
@@ -154,7 +154,7 @@ async function withTopic(
     failure = error;
   }
   try {
-    if (mayExist) await admin.deleteTopic(topic);
+    if (mayExist) await admin.topics.delete(topic);
     if (mayExist) await say(terminal, options, `deleted topic ${topic}`);
   } catch (error) {
     const { code, message } = describeFailure(error);

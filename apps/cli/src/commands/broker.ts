@@ -114,7 +114,7 @@ async function untilLeadsNothing(
 /** The partitions whose only replica is on the broker. */
 async function unreplicatedOn(admin: Admin, id: number): Promise<readonly string[]> {
   const names: string[] = [];
-  for (const { name } of await admin.listTopics({ includeInternal: true })) {
+  for (const { name } of await admin.topics.list({ includeInternal: true })) {
     for (const { partition, leaderId, replicas } of await partitionsOf(admin, name)) {
       if (leaderId === id && replicas.length === 1) names.push(formatTopicPartition(name, partition));
     }
@@ -125,7 +125,7 @@ async function unreplicatedOn(admin: Admin, id: number): Promise<readonly string
 /** Empty for a topic that was deleted after it was listed. */
 async function partitionsOf(admin: Admin, name: string): Promise<readonly PartitionMetadata[]> {
   try {
-    return (await admin.describeTopic(name)).topic.partitions;
+    return (await admin.topics.describe(name)).topic.partitions;
   } catch (error) {
     if (isDomainError(error) && error.code === 'TOPIC_NOT_FOUND') return [];
     throw error;

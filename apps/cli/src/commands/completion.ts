@@ -103,7 +103,7 @@ async function namesOf(
       if (kind === 'backup-cluster') return clusters.map(({ clusterId }) => clusterId);
       return [...new Set(clusters.flatMap(({ topics }) => topics.map(({ name }) => name)))];
     }
-    if (kind === 'topic') return (await admin.listTopics({ prefix })).map(({ name }) => name);
+    if (kind === 'topic') return (await admin.topics.list({ prefix })).map(({ name }) => name);
     if (kind === 'queue') return (await admin.queues.list()).map(({ name }) => name);
     if (kind === 'group')
       return (await admin.groups.list({ prefix, onMissing: () => undefined })).map(({ groupId }) => groupId);

@@ -108,7 +108,7 @@ test('on a terminal it says what it is waiting for, and Ctrl-C ends it with exit
 });
 
 test('a wait for --until OFFSET names the partitions that are too short', async () => {
-  await fleet.client.admin.createTopic('uneven', { partitions: 2 });
+  await fleet.client.admin.topics.create('uneven', { partitions: 2 });
   await fleet.client.producer().send({ topic: 'uneven', partition: 0, value: 'x' });
   const terminal = testTerminal({ url: fleet.url, isTty: true });
   const running = run(terminal, ['consume', 'uneven', '--from', '0', '--until', '1']);
@@ -151,7 +151,7 @@ test('it connects to brokers, or to the first gateway that responds', async () =
 });
 
 test('topic values prints the newest committed value of each key, however little memory it has', async () => {
-  await fleet.client.admin.createTopic('kv', { partitions: 2 });
+  await fleet.client.admin.topics.create('kv', { partitions: 2 });
   assert.equal((await execute(['topic', 'values', 'kv'])).err, '0 values\n');
   const written = [
     ['b', '1'],

@@ -187,7 +187,7 @@ async function explain({ options, client, mode }: Run, topic: string, error: Dom
     return { ...failure, advice: `fleetmq topic list${mode === 'status' ? ifDeleted : ''}` };
   }
   if (error.code !== 'INVALID_CONFIG') return failure;
-  const described = await ifAvailable(options, (bounds) => client.admin.describeTopic(topic, bounds));
+  const described = await ifAvailable(options, (bounds) => client.admin.topics.describe(topic, bounds));
   const isTiered = described?.config.some(({ name, value }) => name === 'remote.storage.enable' && value === 'true');
   if (isTiered)
     return { ...failure, message: 'a tiered topic keeps its records until retention deletes them', advice: undefined };

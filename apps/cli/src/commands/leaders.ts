@@ -35,7 +35,7 @@ export async function electLeaders(terminal: Terminal, topic: string | undefined
     const numbers =
       topic === undefined
         ? []
-        : (partition ?? (await admin.describeTopic(topic)).topic.partitions.map((each) => each.partition));
+        : (partition ?? (await admin.topics.describe(topic)).topic.partitions.map((each) => each.partition));
     const wanted = numbers.map(
       (number): WantedLeader => ({
         topic: topic as string,

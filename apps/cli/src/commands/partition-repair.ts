@@ -33,7 +33,7 @@ export async function repairPartitions(terminal: Terminal, topic: string, option
   const rows: Row[] = [];
   await withClient(terminal, options, async ({ admin }) => {
     const numbers =
-      options.partition ?? (await admin.describeTopic(topic)).topic.partitions.map((each) => each.partition);
+      options.partition ?? (await admin.topics.describe(topic)).topic.partitions.map((each) => each.partition);
     try {
       for (const partition of numbers) {
         const { ranges, warnings } = await admin.repairPartition({ topic, partition }, request);

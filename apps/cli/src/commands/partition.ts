@@ -128,7 +128,7 @@ export async function cancelMove(terminal: Terminal, id: string, options: Destru
 }
 
 async function partitionsOf(admin: Admin, topic: string): Promise<readonly number[]> {
-  return (await admin.describeTopic(topic)).topic.partitions.map(({ partition }) => partition);
+  return (await admin.topics.describe(topic)).topic.partitions.map(({ partition }) => partition);
 }
 
 type Move = Pick<PlannedMove, 'topicPartition' | 'sourceReplicas' | 'targetReplicas'>;

@@ -316,7 +316,7 @@ test('--timeout limits the write of a job whose duplicates are checked', async (
   const { admin } = pair.client;
   await admin.queues.create('held', { replicationFactor: 2 });
   await admin.queues.describe('held');
-  const [{ leaderId }] = (await admin.describeTopic('__queues~state')).topic.partitions;
+  const [{ leaderId }] = (await admin.topics.describe('__queues~state')).topic.partitions;
   await pair.broker(3 - leaderId).stop();
   await admin.queues.describe('held');
   const flags = ['--id', 'a', '--check-duplicate', '--timeout', '3s', '--url', pair.url];

@@ -11,13 +11,13 @@ const fleet = await startFleet({ controllers: 1, brokers: 2, settings });
 const { admin } = fleet.client;
 after(() => fleet[Symbol.asyncDispose]());
 afterEach(async () => {
-  for (const { name } of await admin.listTopics()) await admin.deleteTopic(name);
+  for (const { name } of await admin.topics.list()) await admin.topics.delete(name);
 });
 
 const rebalance = (...flags) => execute(['cluster', 'rebalance', ...flags], { url: fleet.url });
-const createOnFirst = (name, count) => admin.createTopic(name, { assignments: Array(count).fill([1]) });
+const createOnFirst = (name, count) => admin.topics.create(name, { assignments: Array(count).fill([1]) });
 const brokersOf = async (name) =>
-  (await admin.describeTopic(name)).topic.partitions.flatMap(({ replicas }) => replicas).sort();
+  (await admin.topics.describe(name)).topic.partitions.flatMap(({ replicas }) => replicas).sort();
 
 function start(...flags) {
   const terminal = testTerminal({ url: fleet.url });
@@ -55,7 +55,7 @@ test('after Ctrl-C, a second run waits for the running batch and does the rest',
   const second = start();
   await waitFor('the notice', () => second.err().includes(`waiting for reassignment ${first.id}`));
   assert.deepEqual(await brokersOf('small'), [1, 1]);
-  await admin.deleteTopic('big');
+  await admin.topics.delete('big');
   assert.equal(await second.code, 0, second.err());
   assert.deepEqual(await brokersOf('small'), [1, 2]);
 });
@@ -70,7 +70,7 @@ test('cancelling a batch stops the rebalance', async () => {
 
 test('deleting a topic does not stop it', async () => {
   const { code, out } = await startStuck();
-  await admin.deleteTopic('big');
+  await admin.topics.delete('big');
   assert.equal(await code, 0);
   assert.match(out(), /differs from the plan.*4 -> 1.*the cluster is balanced\n$/s);
 });
@@ -84,7 +84,7 @@ test('a stalled batch is named', async () => {
 test('a broker that is drained meanwhile gets nothing more', async () => {
   const { code, err } = await startStuck();
   await admin.drainBroker(2);
-  await admin.deleteTopic('big');
+  await admin.topics.delete('big');
   assert.equal(await code, 1);
   assert.match(err(), /skipped 1 partition \(.*changed meanwhile\): small-\d/);
   assert.match((await rebalance('--yes')).out, /2 +draining +0 +0\nnothing has to move/);
@@ -92,8 +92,8 @@ test('a broker that is drained meanwhile gets nothing more', async () => {
 });
 
 test('offline and under-replicated partitions are skipped, and fail the command', async () => {
-  await admin.createTopic('alone', { assignments: [[2]] });
-  await admin.createTopic('shared', { assignments: [[1, 2]] });
+  await admin.topics.create('alone', { assignments: [[2]] });
+  await admin.topics.create('shared', { assignments: [[1, 2]] });
   await fleet.broker(2).kill();
   await waitFor('the fencing', async () => (await admin.describeCluster()).offlinePartitionCount === 1);
   const { code, out } = await rebalance('--yes', '-o', 'json');

@@ -41,7 +41,7 @@ export async function inheritedChanges(admin: Admin, defaults: readonly ConfigEn
   const changes: Change[] = [];
   for (const { topic: name, remoteBytes } of (await admin.metrics.topics()).topics) {
     if (!remoteBytes) continue;
-    const { topic, config: before } = await admin.describeTopic(name);
+    const { topic, config: before } = await admin.topics.describe(name);
     const after = before.map((entry) =>
       entry.source === ConfigSource.TOPIC ? entry : (defaults.find(({ name }) => name === entry.name) ?? entry),
     );

@@ -32,7 +32,7 @@ const bytesOf = async (topic) =>
   );
 
 async function create(topic, schema, config = {}, partitions = 1) {
-  await admin.createTopic(topic, { partitions, config });
+  await admin.topics.create(topic, { partitions, config });
   if (schema !== undefined) await admin.schemas.set(topic, schema);
 }
 

@@ -88,12 +88,12 @@ async function assertReached(admin: Admin, refs: readonly PartitionRef[], offset
 export async function deleteTopic(terminal: Terminal, name: string, options: DestructiveOptions): Promise<void> {
   requireConfirmable(terminal, options, `delete topic ${name}`);
   await withClient(terminal, options, async ({ admin }) => {
-    const { topic } = await admin.describeTopic(name);
+    const { topic } = await admin.topics.describe(name);
     const logs = await measureLogs(admin, topic, options);
     const what = `topic ${name} (${describeTotal(topic, logs)})`;
     if (!(await confirmDeletion(terminal, options, admin, what, { topic: name, deleted: false, offsets: logs })))
       return;
-    await admin.deleteTopic(name);
+    await admin.topics.delete(name);
     await sayDone(terminal, options, `deleted ${what}`, { topic: name, deleted: true });
   });
 }

@@ -51,7 +51,7 @@ export async function readTopicDetails(
   const byName = new Map<string, TopicDetails>();
   const available: TopicMetadata[] = [];
   await mapConcurrently(topics, concurrentLookups, async ({ name }) => {
-    const described = await lookUp((bounds) => admin.describeTopic(name, bounds));
+    const described = await lookUp((bounds) => admin.topics.describe(name, bounds));
     if (described === undefined) return;
     byName.set(name, { kind: kindOf(described.config) });
     const reason = whyUnavailable(described.topic);

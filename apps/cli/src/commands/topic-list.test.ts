@@ -25,8 +25,8 @@ const detailsIn = ({ out }) =>
 
 test('a terminal shows the kind, records and size, and scripts get them only on request', async () => {
   await admin.queues.create('jobs');
-  await admin.createTopic('log', { partitions: 2, replicationFactor: 1 });
-  await admin.createTopic('rows', { config: { 'cleanup.policy': 'compact,delete' } });
+  await admin.topics.create('log', { partitions: 2, replicationFactor: 1 });
+  await admin.topics.create('rows', { config: { 'cleanup.policy': 'compact,delete' } });
   const producer = fleet.client.producer();
   for (const partition of [0, 1, 1]) await producer.send('log', 'text', { partition });
   await admin.deleteRecords([{ topic: 'log', partition: 1, beforeOffset: 1 }]);
@@ -59,7 +59,7 @@ test('a user who may only write to a topic sees its details, and no other topic'
 test('a topic that has a partition without a leader is listed without totals', async () => {
   await fleet.broker(2).stop();
   await waitFor('a partition to lose its leader', async () => {
-    const { topic } = await admin.describeTopic('log');
+    const { topic } = await admin.topics.describe('log');
     return topic.partitions.some(({ leaderId }) => leaderId === 0);
   });
   const shown = await list(['--details']);

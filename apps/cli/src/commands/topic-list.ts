@@ -26,7 +26,7 @@ export async function listTopics(terminal: Terminal, options: ListOptions): Prom
   const { prefix = '', internal = false, output } = options;
   const hasDetails = options.details ?? (terminal.isOutputTerminal && output === 'table');
   await withClient(terminal, options, async ({ admin }) => {
-    const topics = await admin.listTopics({ prefix, includeInternal: internal });
+    const topics = await admin.topics.list({ prefix, includeInternal: internal });
     const details = hasDetails ? await readTopicDetails(admin, topics, options) : undefined;
     const isImporting = topics.some(({ importId }) => importId !== '');
     const columns = [...topicColumns];

@@ -31,8 +31,8 @@ interface CreateOptions extends CommonOptions {
 export async function createTopic(terminal: Terminal, name: string, options: CreateOptions): Promise<void> {
   const { partitions, replicationFactor, config = [], ifNotExists = false } = options;
   await withClient(terminal, options, async ({ admin }) => {
-    const topic = await admin
-      .createTopic(name, {
+    const topic = await admin.topics
+      .create(name, {
         ...(partitions !== undefined && { partitions }),
         ...(replicationFactor !== undefined && { replicationFactor }),
         config: Object.fromEntries(config),
@@ -40,7 +40,7 @@ export async function createTopic(terminal: Terminal, name: string, options: Cre
       .catch(async (error: unknown) => {
         if (!ifNotExists || !isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;
         await say(terminal, options, `topic ${name} already exists; its partitions and settings were not changed`);
-        return (await admin.describeTopic(name)).topic;
+        return (await admin.topics.describe(name)).topic;
       });
     const replicas = topic.partitions[0]?.replicas.length ?? 0;
     await printOne(terminal, options.output, plainOf(TopicMetadataSchema, topic), () => [
@@ -48,7 +48,7 @@ export async function createTopic(terminal: Terminal, name: string, options: Cre
     ]);
     if (config.length === 0) return;
     // The topic exists by now, so the command succeeds even if it cannot be described.
-    const described = await admin.describeTopic(name).catch(() => undefined);
+    const described = await admin.topics.describe(name).catch(() => undefined);
     for (const entry of described?.config ?? []) {
       if (entry.note !== '') await say(terminal, options, `${entry.name}=${entry.value} (${entry.note})`);
     }
@@ -66,7 +66,7 @@ const partitionColumns: Column<PartitionMetadata>[] = [
 
 export async function describeTopic(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
   await withClient(terminal, options, async ({ admin }) => {
-    const { topic, config, failedReplicas } = await admin.describeTopic(name);
+    const { topic, config, failedReplicas } = await admin.topics.describe(name);
     let whyUnmeasured: string | undefined;
     const logs = await measureLogs(admin, topic, options, ({ message }) => {
       whyUnmeasured ??= message;
@@ -139,10 +139,10 @@ export async function alterTopic(terminal: Terminal, name: string, options: Alte
   const changes = changesIn(options);
   const entries = await withClient(terminal, options, async ({ admin }) => {
     await confirmRemoteLoss(terminal, options, admin, async () => {
-      const { topic, config: before } = await admin.describeTopic(name);
-      return [{ topic, before, after: await admin.alterTopicConfig(name, changes, { validateOnly: true }) }];
+      const { topic, config: before } = await admin.topics.describe(name);
+      return [{ topic, before, after: await admin.topics.configure(name, changes, { validateOnly: true }) }];
     });
-    return admin.alterTopicConfig(name, changes, { validateOnly: options.dryRun ?? false });
+    return admin.topics.configure(name, changes, { validateOnly: options.dryRun ?? false });
   });
   await printConfig(terminal, options.output, entries);
   await sayIfDryRun(terminal, options);
@@ -155,7 +155,7 @@ export async function growTopic(
   options: CommonOptions & { readonly dryRun?: boolean; readonly force?: boolean },
 ): Promise<void> {
   const topic = await withClient(terminal, options, ({ admin }) =>
-    admin.addPartitions(name, total, { validateOnly: options.dryRun ?? false, force: options.force ?? false }),
+    admin.topics.addPartitions(name, total, { validateOnly: options.dryRun ?? false, force: options.force ?? false }),
   );
   await printOne(terminal, options.output, plainOf(TopicMetadataSchema, topic), () => [
     table(topic.partitions, partitionColumns),

@@ -18,9 +18,9 @@ export async function writeReceipts(
 ): Promise<void> {
   const { admin } = client;
   // Looking first lets a user without the CREATE permission write to a table that exists.
-  if (!(await admin.listTopics({ prefix: receiptsTopic })).some(({ name }) => name === receiptsTopic)) {
-    await admin
-      .createTopic(receiptsTopic, { partitions: 1, config: { 'cleanup.policy': 'compact' } })
+  if (!(await admin.topics.list({ prefix: receiptsTopic })).some(({ name }) => name === receiptsTopic)) {
+    await admin.topics
+      .create(receiptsTopic, { partitions: 1, config: { 'cleanup.policy': 'compact' } })
       .catch((error: unknown) => {
         if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;
       });

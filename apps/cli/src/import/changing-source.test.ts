@@ -75,7 +75,7 @@ test('a log that was truncated, rewritten or recreated is never continued, and i
   }
   await succeed(['import', 'kafka', '--abandon', '--yes']);
   assert.deepEqual(
-    (await admin.listTopics()).map(({ name }) => name),
+    (await admin.topics.list()).map(({ name }) => name),
     ['overtaken', 'resumed'],
   );
 });
@@ -114,7 +114,7 @@ test('retention spares closed and newly opened topics, whose limit grows if the 
   await copyWithoutFinishing('sized');
   assert.match(await succeed(args('sized')), /retention.bytes was raised/);
   for (const witness of ['first', 'second']) {
-    await admin.createTopic(witness, { config: { 'retention.ms': '1' } });
+    await admin.topics.create(witness, { config: { 'retention.ms': '1' } });
     await succeed(['produce', witness], 'expires\n');
     const start = async () => (await admin.listOffsets([{ topic: witness, partition: 0 }], 'earliest'))[0].offset;
     await waitFor('retention has run', async () => (await start()) > 0);
@@ -132,7 +132,7 @@ test('the topics open with the settings that Kafka has at the end', async () => 
     topics.get(name).config = { 'cleanup.policy': policy, 'retention.ms': '-1', 'max.message.bytes': '3000000' };
   assert.match(await succeed(args('to-*')), /to-compact: cleanup.policy was changed to compact/);
   const settingsOf = async (topic) =>
-    Object.fromEntries((await admin.describeTopic(topic)).config.map(({ name, value }) => [name, value]));
+    Object.fromEntries((await admin.topics.describe(topic)).config.map(({ name, value }) => [name, value]));
   assert.partialDeepStrictEqual(await settingsOf('to-compact'), { 'cleanup.policy': 'compact' });
   assert.partialDeepStrictEqual(await settingsOf('to-delete'), topics.get('to-delete').config);
 });
@@ -141,7 +141,7 @@ test('a selected group without offsets stops the import before it creates a topi
   topics.set('grouped', { batches: [one(0, 'a')] });
   const { code, err } = await execute(args('grouped', '--group', 'typo*'));
   assert.deepEqual([code, /GROUP_NOT_FOUND.*for group typo\*/.test(err)], [1, true], err);
-  await assert.rejects(admin.describeTopic('grouped'), { code: 'TOPIC_NOT_FOUND' });
+  await assert.rejects(admin.topics.describe('grouped'), { code: 'TOPIC_NOT_FOUND' });
 });
 
 test('the server stores nothing that is invalid, and touches only the closed topics of the import', async () => {

@@ -134,14 +134,14 @@ async function updateSettings(running: RunningImport, stored: Finished['stored']
   const { source, target } = running.context;
   const settings = await source.topicSettings([...running.topics.keys()]);
   const notes = await mapConcurrently([...running.topics], concurrentCalls, async ([name, { plan, partitions }]) => {
-    const { config } = await target.admin.describeTopic(name, target.bounds);
+    const { config } = await target.admin.topics.describe(name, target.bounds);
     const current = new Map(config.map(({ name, value }) => [name, value]));
     const inKafka = settingsFor(settings.get(name) ?? [], plan.replicationFactor, current).config;
     const changed = changedSettings(current, inKafka);
     const extents = partitions.flatMap(({ name }) => stored.get(name) ?? []);
     const raised = raisedRetention(new Map([...current, ...Object.entries(changed)]), inKafka, extents);
     const set = { ...changed, ...raised };
-    if (Object.keys(set).length > 0) await target.admin.alterTopicConfig(name, { set }, target.bounds);
+    if (Object.keys(set).length > 0) await target.admin.topics.configure(name, { set }, target.bounds);
     running.topics.set(name, { plan: { ...plan, config: { ...plan.config, ...set } }, partitions });
     return [
       ...Object.entries(changed).map(

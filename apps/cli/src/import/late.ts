@@ -130,7 +130,7 @@ async function addPartitions(context: ImportContext): Promise<void> {
   for (const { stored, source } of (await selectTopics(context)).topics) {
     if (stored.partitionCount >= source.partitions.length) continue;
     // The late records keep the partitions that they have in Kafka.
-    await target.admin.addPartitions(stored.name, source.partitions.length, { ...target.bounds, force: true });
+    await target.admin.topics.addPartitions(stored.name, source.partitions.length, { ...target.bounds, force: true });
     say(`${stored.name} now has ${source.partitions.length} partitions, as it does in Kafka`);
   }
 }

@@ -74,7 +74,7 @@ export async function planImport(
       ),
     );
   }
-  const existing = (await target.admin.listTopics(target.bounds))
+  const existing = (await target.admin.topics.list(target.bounds))
     .map(({ name }) => name)
     .filter((name) => wanted.has(name) && !own.has(name));
   if (existing.length > 0) problems.push(alreadyExists(existing));

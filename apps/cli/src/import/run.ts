@@ -253,7 +253,7 @@ async function isFinishedElsewhere({ context: { target }, topics }: RunningImpor
   if (!isDomainError(error) || error.code !== 'TOPIC_NOT_FOUND') return false;
   if ((await target.closedTopics()).some(({ importId }) => importId === target.importId)) return false;
   const open = new Set(
-    (await target.admin.listTopics(target.bounds)).flatMap(({ name, importId }) => (importId === '' ? name : [])),
+    (await target.admin.topics.list(target.bounds)).flatMap(({ name, importId }) => (importId === '' ? name : [])),
   );
   return topics.size > 0 && [...topics.keys()].every((name) => open.has(name));
 }

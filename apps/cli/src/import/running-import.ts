@@ -201,7 +201,7 @@ export class RunningImport {
     if (stored === undefined)
       throw new DomainError('TOPIC_NOT_FOUND', `topic ${source.name} is no longer being imported`);
     if (stored.partitionCount < source.partitions.length) {
-      await target.admin.addPartitions(source.name, source.partitions.length, target.bounds);
+      await target.admin.topics.addPartitions(source.name, source.partitions.length, target.bounds);
       // This brings the metadata version that has the new partitions.
       await target.closedTopics();
     }

@@ -104,7 +104,7 @@ export async function creationProblems({ admin, bounds }: ImportTarget, { topics
     concurrentCalls,
     async ({ name, partitionCount, replicationFactor, config }) => {
       try {
-        await admin.createTopic(name, {
+        await admin.topics.create(name, {
           ...bounds,
           partitions: partitionCount,
           replicationFactor,

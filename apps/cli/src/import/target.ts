@@ -72,7 +72,7 @@ export class ImportTarget {
   /** Deletes a topic, but only while the import keeps it closed. */
   async discard(name: string, importId: string = this.importId): Promise<void> {
     const isOwn = (await this.closedTopics()).some((each) => each.name === name && each.importId === importId);
-    if (isOwn) await this.admin.deleteTopic(name, this.bounds);
+    if (isOwn) await this.admin.topics.delete(name, this.bounds);
   }
 
   /** Deletes the records below `startOffset`, allows compaction below `compactableOffset`, and returns what is stored. */

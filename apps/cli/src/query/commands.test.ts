@@ -167,7 +167,7 @@ test('events prints cluster changes, and records from a cursor', async () => {
   const terminal = testTerminal({ url: fleet.url });
   const exit = run(terminal, ['events', '--cluster', 'topic', '-n', '1']);
   await waitFor('the feed has connected', () => terminal.err().includes('watching topic events'));
-  await fleet.client.admin.createTopic('new');
+  await fleet.client.admin.topics.create('new');
   assert.equal(await exit, 0);
   assert.match(terminal.out(), /^\S+Z {2}topic_created {2}.*"new"/);
 

@@ -17,7 +17,7 @@ export async function readLayout(terminal: Terminal, admin: Admin, topics?: read
   const calls = new Semaphore(callsInFlightMax);
   const read = async (name: string): Promise<Partition[]> => {
     try {
-      return partitionsOf(await calls.run(() => admin.describeTopic(name, bounds)));
+      return partitionsOf(await calls.run(() => admin.topics.describe(name, bounds)));
     } catch (error) {
       if (isDomainError(error) && error.code === 'TOPIC_NOT_FOUND') return [];
       throw error;
@@ -32,7 +32,7 @@ async function listAllTopics(terminal: Terminal, admin: Admin): Promise<readonly
   const bounds = { signal: terminal.interrupted };
   for (let attempt = 1; ; attempt++) {
     const { topicCount } = await admin.describeCluster(bounds);
-    const topics = await admin.listTopics({ ...bounds, includeInternal: true });
+    const topics = await admin.topics.list({ ...bounds, includeInternal: true });
     if (topics.length >= topicCount) return topics.map(({ name }) => name);
     if (attempt === listingsMax) {
       throw new CommandError({

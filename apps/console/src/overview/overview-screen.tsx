@@ -91,7 +91,7 @@ function withUnknownState<Row>(columns: Column<Row>[]): Column<Row>[] {
 function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: boolean }) {
   const { brokers, controllers } = cluster;
   // The cluster's own totals include internal topics, which the list of topics hides.
-  const topics = useResource('topics', ({ admin }, signal) => admin.listTopics({ signal }), 5_000).value;
+  const topics = useResource('topics', ({ admin }, signal) => admin.topics.list({ signal }), 5_000).value;
   const backupLine = describeBackup(useBackup());
   const activeCount = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
   const facts = {

@@ -159,7 +159,7 @@ function Tab({ tab, queue }: { tab: string; queue: QueueDescription }) {
 }
 
 function QueueSettings({ name }: { name: string }) {
-  const topic = useResource(name, ({ admin }, signal) => admin.describeTopic(name, { signal }));
+  const topic = useResource(name, ({ admin }, signal) => admin.topics.describe(name, { signal }));
   return (
     <Card title="Settings" aside={<a href={href(['topics', name, 'settings'])}>All settings of the topic</a>}>
       <Loaded resource={topic}>

@@ -111,7 +111,7 @@ export class SendBack {
       const write = { operation: 'WRITE', resourceType: 'topic', resourceName: topic } as const;
       const [isAllowed] = await this.#client.checkPermissions([write], bounds);
       if (!isAllowed) throw new Error(`you need WRITE on topic ${topic}`);
-      return (await this.#client.admin.describeTopic(topic, bounds)).topic.partitions.length;
+      return (await this.#client.admin.topics.describe(topic, bounds)).topic.partitions.length;
     };
     const count = this.#partitionCounts.get(topic) ?? read();
     this.#partitionCounts.set(topic, count);

@@ -26,14 +26,14 @@ function Cell({ resource: { value, error } }: { resource: Resource<string> }) {
 }
 
 async function readKind({ admin }: Client, topic: string, signal: AbortSignal): Promise<string> {
-  const { config } = await admin.describeTopic(topic, { signal });
+  const { config } = await admin.topics.describe(topic, { signal });
   const policy = config.find(({ name }) => name === 'cleanup.policy')?.value ?? '';
   if (policy === 'queue') return 'Queue';
   return policy.includes('compact') ? 'Table' : 'Topic';
 }
 
 async function readRecords(client: Client, topic: string, signal: AbortSignal): Promise<string> {
-  const { partitions } = (await client.admin.describeTopic(topic, { signal })).topic;
+  const { partitions } = (await client.admin.topics.describe(topic, { signal })).topic;
   // The retries for such a partition would take the browser's few connections from the other rows.
   if (partitions.some(({ leaderId }) => leaderId === 0)) throw new Error('A partition has no leader.');
   const refs = partitions.map(({ partition }) => ({ topic, partition }));

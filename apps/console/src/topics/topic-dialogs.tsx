@@ -29,7 +29,7 @@ export function CreateTopicDialog({ onClose }: Closable) {
     const repeated = settings.find(([setting], index) => settings.findIndex(([other]) => other === setting) < index);
     if (repeated !== undefined) throw new Error(`${repeated[0]} is given twice`);
     const replicationFactor = values.number('replicas');
-    await admin.createTopic(name, {
+    await admin.topics.create(name, {
       partitions: values.number('partitions') ?? 1,
       ...(replicationFactor !== undefined && { replicationFactor }),
       config: Object.fromEntries(settings),
@@ -60,7 +60,7 @@ export function CreateTopicDialog({ onClose }: Closable) {
 export function AddPartitionsDialog({ topic: { name, partitionCount }, onClose }: Closable & { topic: TopicShape }) {
   const { admin } = useClient();
   const add = async (values: FormValues) => {
-    const { partitions } = await admin.addPartitions(name, Number(values.text('total')));
+    const { partitions } = await admin.topics.addPartitions(name, Number(values.text('total')));
     return `Topic ${name} now has ${plural(partitions.length, 'partition')}.`;
   };
   return (
@@ -101,7 +101,7 @@ export function DeleteTopicDialog({ kind, name, contents, onClose }: DeleteProps
         () => false,
         (failure) => !hasCode(failure, 'UNAUTHORIZED'),
       ));
-    await (kind === 'queue' ? admin.queues.delete(name) : admin.deleteTopic(name));
+    await (kind === 'queue' ? admin.queues.delete(name) : admin.topics.delete(name));
     navigate([`${kind}s`]);
     return `Deleted ${kind} ${name}.${hasFailed ? ' Its last records may not be in the backup.' : ''}`;
   };

@@ -17,7 +17,7 @@ import { CreateTopicDialog } from './topic-dialogs.tsx';
 export function TopicList() {
   const includeInternal = useParam('internal') !== '';
   const topics = useResource(`topics ${includeInternal}`, ({ admin }, signal) =>
-    admin.listTopics({ includeInternal, signal }),
+    admin.topics.list({ includeInternal, signal }),
   );
   const [dialog, open] = useDialog();
   const noun = useIsAllowed(['DESCRIBE', 'topic', '*']) ? 'topic' : 'visible topic';

@@ -32,7 +32,7 @@ const tabs = {
 
 export function TopicScreen({ topic }: { topic: string }) {
   const tab = route.use().path[2] ?? 'records';
-  const description = useResource(topic, ({ admin }, signal) => admin.describeTopic(topic, { signal }));
+  const description = useResource(topic, ({ admin }, signal) => admin.topics.describe(topic, { signal }));
   const partitionCount = description.value?.topic.partitions.length ?? 0;
   const isRestoring = description.value?.topic.restoring === true;
   const isQueue = description.value?.config.some(({ name, value }) => name === 'cleanup.policy' && value === 'queue');

@@ -23,7 +23,7 @@ export async function findSchema(
   topic: string,
   bounds: { readonly timeoutMs?: number } = {},
 ): Promise<TopicSchema | undefined> {
-  const topics = await admin.listTopics({ ...bounds, prefix: topic });
+  const topics = await admin.topics.list({ ...bounds, prefix: topic });
   const hasSchema = topics.some(({ name, schema }) => name === topic && schema !== undefined);
   return hasSchema ? await admin.schemas.get(topic, bounds) : undefined;
 }

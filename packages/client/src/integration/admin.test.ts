@@ -24,7 +24,7 @@ test('a deletion retried after a lost response does not delete a recreated topic
   const gateway = await startRpcServer({ listen, services: [mount(AdminService, typed, [])], limits: {} });
   t.after(() => gateway.close({ drainMs: 0 }));
   await using client = await connect({ url: gateway.address.url, ping: false });
-  await client.admin.deleteTopic('orders');
+  await client.admin.topics.delete('orders');
   assert.equal(topicId, second);
 });
 

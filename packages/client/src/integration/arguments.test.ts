@@ -65,28 +65,28 @@ test('refuses invalid records, and sends nothing', async () => {
 
 test('refuses invalid admin arguments before it changes anything', () =>
   assertRefused('INVALID_REQUEST', [
-    [() => admin.createTopic('n', { numPartitions: 3 }), /did you mean partitions/],
-    [() => admin.createTopic('n', { partitions: 0 }), /partitions is 0/],
-    [() => admin.createTopic('n', { config: new Map() }), /config is a Map/],
-    [() => admin.createTopic('n', { config: { 'retention.ms': Number.NaN } }), /retention.ms is NaN/],
+    [() => admin.topics.create('n', { numPartitions: 3 }), /did you mean partitions/],
+    [() => admin.topics.create('n', { partitions: 0 }), /partitions is 0/],
+    [() => admin.topics.create('n', { config: new Map() }), /config is a Map/],
+    [() => admin.topics.create('n', { config: { 'retention.ms': Number.NaN } }), /retention.ms is NaN/],
     [() => admin.createTopic({ topic: 'n' }), /name is an object/],
-    [() => admin.deleteTopic('t', { validateOnly: true }), /"validateOnly"/],
+    [() => admin.topics.delete('t', { validateOnly: true }), /"validateOnly"/],
     [() => admin.deleteRecords([{ topic: 't', partition: 0, beforeOffset: 1 }], { dryRun: true }), /"dryRun"/],
     [() => admin.deleteRecords([{ topic: 't', beforeOffset: 1 }]), /partition is undefined/],
-    [() => admin.alterTopicConfig('t', { 'retention.ms': '1' }), /"retention.ms": put settings in/],
+    [() => admin.topics.configure('t', { 'retention.ms': '1' }), /"retention.ms": put settings in/],
     [() => admin.clusterConfig.alter({ remove: 'retention.ms' }), /remove is "retention.ms"/],
     [() => admin.unregisterBroker(1, { force: 'false' }), /force is "false"/],
     [() => admin.leaders.elect([{ topic: 't', partition: 0, leader: 2 }]), /did you mean leaderId/],
     [() => admin.reassignments.start([{ topic: 't', partition: 0, replicas: [1], replicationFactor: 2 }]), /lists 1/],
     [() => admin.features.update({ dryRun: true }), /"dryRun"/],
-    [() => admin.listTopics({ timeoutMs: Number.NaN }), /timeoutMs is NaN/],
+    [() => admin.topics.list({ timeoutMs: Number.NaN }), /timeoutMs is NaN/],
   ]));
 
 test('accepts the other forms that JavaScript offers', async () => {
   const options = { timeoutMs: Number.POSITIVE_INFINITY };
-  await admin.createTopic('n', options);
-  await admin.describeTopic('n', options);
-  await admin.deleteTopic('n', options);
+  await admin.topics.create('n', options);
+  await admin.topics.describe('n', options);
+  await admin.topics.delete('n', options);
   const record = { topic: 't', value: 'v', headers: new Map([['h', '1']]), timestamp: '5000', partition: null };
   const receipt = await producer.send(record);
   assert.equal((await admin.listOffsets([receipt], 'latest', options))[0].offset, 1);

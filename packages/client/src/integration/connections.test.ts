@@ -37,7 +37,7 @@ async function assertNoneStarves(client) {
   });
   for (let n = 0; n < 12; n++) await client.producer({ lingerMs: 0 }).send('t', 'x');
   await waitFor('every consumer to get a record', () => served.size === consumers.length);
-  assert.equal((await client.admin.listTopics()).length, 1);
+  assert.equal((await client.admin.topics.list()).length, 1);
   await client.close();
   await Promise.all(loops);
 }

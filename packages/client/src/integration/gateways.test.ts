@@ -25,7 +25,7 @@ for (const [name, connect] of [
       await producer.send('t', 'b');
     }
     assert.deepEqual(values, ['a', 'b']);
-    assert.equal((await client.admin.listTopics()).length, 1);
+    assert.equal((await client.admin.topics.list()).length, 1);
     await assert.rejects(connect({ url: [] }), { code: 'INVALID_CONFIG' });
   });
 }

@@ -30,15 +30,15 @@ test('admin: create, describe, list, offsets, delete; errors keep their codes', 
   for (const client of [await connect({ url: cluster.url }), await connectNode({ url: cluster.url })]) {
     await using owned = client;
     const { admin } = owned;
-    await admin.createTopic('a', { partitions: 3 });
-    await assert.rejects(admin.createTopic('a'), { code: 'TOPIC_ALREADY_EXISTS' });
-    assert.equal((await admin.createTopic('a', { ifNotExists: true })).name, 'a');
-    const fraction = admin.createTopic('b', { partitions: 1.5 });
+    await admin.topics.create('a', { partitions: 3 });
+    await assert.rejects(admin.topics.create('a'), { code: 'TOPIC_ALREADY_EXISTS' });
+    assert.equal((await admin.topics.create('a', { ifNotExists: true })).name, 'a');
+    const fraction = admin.topics.create('b', { partitions: 1.5 });
     await assert.rejects(fraction, { code: 'INVALID_REQUEST', message: /partitions is 1\.5/ });
     await assert.rejects(admin.drainBroker(1, { bytesPerSecondMax: 1.5 }), { code: 'INVALID_REQUEST' });
-    assert.equal((await admin.describeTopic('a')).config[0]?.name, 'retention.ms');
+    assert.equal((await admin.topics.describe('a')).config[0]?.name, 'retention.ms');
     assert.deepEqual(
-      (await admin.listTopics()).map(({ name, partitionCount }) => [name, partitionCount]),
+      (await admin.topics.list()).map(({ name, partitionCount }) => [name, partitionCount]),
       [['a', 3]],
     );
     await using producer = owned.producer();
@@ -52,16 +52,16 @@ test('admin: create, describe, list, offsets, delete; errors keep their codes', 
       ],
     );
     assert.equal((await admin.brokers()).length, 2);
-    await admin.deleteTopic('a');
-    await assert.rejects(admin.deleteTopic('a'), { code: 'TOPIC_NOT_FOUND' });
-    await assert.rejects(admin.alterTopicConfig('a', {}), { code: 'UNIMPLEMENTED' });
+    await admin.topics.delete('a');
+    await assert.rejects(admin.topics.delete('a'), { code: 'TOPIC_NOT_FOUND' });
+    await assert.rejects(admin.topics.configure('a', {}), { code: 'UNIMPLEMENTED' });
   }
 });
 
 test('brokers serve no admin calls, and an unreachable cluster gives NOT_AVAILABLE', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connectNode({ brokers: cluster.broker(1) });
-  await assert.rejects(client.admin.createTopic('a'), { code: 'UNIMPLEMENTED', message: /gateway/ });
+  await assert.rejects(client.admin.topics.create('a'), { code: 'UNIMPLEMENTED', message: /gateway/ });
   await cluster.stopBroker(2);
   const gone = `http://${cluster.broker(2)}`;
   await assert.rejects(connectNode({ url: gone, timeoutMs: 300 }), { code: 'NOT_AVAILABLE' });

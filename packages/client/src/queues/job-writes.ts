@@ -213,7 +213,7 @@ function noStreamTopic(queue: string): DomainError {
 
 function writeFailure(queue: string, topic: string, cause: DomainError): DomainError {
   const advice: Partial<Record<DomainError['code'], string>> = {
-    TOPIC_NOT_FOUND: '; create it with admin.createTopic()',
+    TOPIC_NOT_FOUND: '; create it with admin.topics.create()',
     UNAUTHORIZED: '; a worker needs WRITE on that topic',
   };
   const text = `cannot write to ${topic}, the stream topic of queue ${queue}: ${cause.message}${advice[cause.code] ?? ''}`;

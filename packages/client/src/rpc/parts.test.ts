@@ -24,7 +24,7 @@ test('every call reports code that does not load within its timeout', async (t) 
     () => producer.trySend('t', 'v') && producer.flush(),
     () => client.append('t', 0, [{ value: 'v' }], { expectedOffset: 0 }),
     () => client.transactionalProducer({ transactionalId: 'x', ...brief }).transaction(assert.fail),
-    () => client.admin.listTopics(),
+    () => client.admin.topics.list(),
     () => client.admin.queues.jobs('q').next(),
     () => client.table('t'),
     () => client.load('t', '{}', { format: 'ndjson' }),
@@ -43,7 +43,7 @@ test('a failed download is retried', async (t) => {
   for (const part of parts) t.mock.method(part, 'import', () => Promise.reject(new TypeError('offline')), { times: 2 });
   await using client = await connect({ url: cluster.url });
   assert.equal((await client.producer().send('t', 'v')).offset, 0);
-  assert.equal((await client.admin.listTopics()).length, 2);
+  assert.equal((await client.admin.topics.list()).length, 2);
 });
 
 test('a view reports code that does not load while the cluster responds', async (t) => {
@@ -57,7 +57,7 @@ test('timeouts, signals and close() end the wait for code that never arrives', a
   for (const part of parts) t.mock.method(part, 'import', () => new Promise(() => undefined));
   const client = await connect({ url: cluster.url });
   const signal = AbortSignal.abort();
-  await assert.rejects(client.admin.createTopic('n', { timeoutMs: 1 }), { code: 'TIMEOUT', outcomeUnknown: false });
+  await assert.rejects(client.admin.topics.create('n', { timeoutMs: 1 }), { code: 'TIMEOUT', outcomeUnknown: false });
   await assert.rejects(client.table('t', { signal }), { code: 'CANCELLED' });
   await assert.rejects(client.query({ topic: 't', signal }).toArray(), { code: 'CANCELLED' });
   await client.queue('q').work(assert.fail, { signal }).done;
@@ -71,7 +71,7 @@ test('timeouts, signals and close() end the wait for code that never arrives', a
 test('calls that wait for their code keep their order and arguments, and close() flushes them', async () => {
   const client = await connect({ url: cluster.url });
   const options = { partitions: 2 };
-  const created = client.admin.createTopic('copied', options);
+  const created = client.admin.topics.create('copied', options);
   options.partitions = 3;
   await created;
   assert.equal((await client.admin.listOffsets('copied', 'latest')).length, 2);

@@ -82,7 +82,7 @@ export class LiveChanges {
     partitions: async () => {
       const known = this.#parts.invariants.partitions.filter(({ topic }) => topic === topicName).length;
       if (known >= this.#world.seed.partitions) return;
-      await this.#client.admin.addPartitions(topicName, known + 1, { timeoutMs, force: true });
+      await this.#client.admin.topics.addPartitions(topicName, known + 1, { timeoutMs, force: true });
     },
     'replication-factor': () => this.#move(this.#anyPlace(topicName)),
     'coordinator-logs': () => this.#move(this.#anyPlace(this.#any([groupsTopic, transactionsTopic]))),
@@ -108,7 +108,7 @@ export class LiveChanges {
     const name = 'min.insync.replicas';
     const set = { [name]: this.#any(['1', '2']) };
     if (this.#random.next() < 0.3) return admin.clusterConfig.alter({ set }, { timeoutMs });
-    return admin.alterTopicConfig(topicName, this.#any([{ set }, { set }, { remove: [name] }]), { timeoutMs });
+    return admin.topics.configure(topicName, this.#any([{ set }, { set }, { remove: [name] }]), { timeoutMs });
   }
 
   async #cancelDrain(id: number): Promise<void> {
@@ -126,7 +126,7 @@ export class LiveChanges {
   }
 
   #set(set: Readonly<Record<string, string>>): Promise<unknown> {
-    return this.#client.admin.alterTopicConfig(topicName, { set }, { timeoutMs });
+    return this.#client.admin.topics.configure(topicName, { set }, { timeoutMs });
   }
 
   /** Reassigns the partition to two or more brokers, after cancelling any reassignment in progress. */

@@ -47,12 +47,12 @@ export class FleetOperator {
     };
     const options = { partitions, replicationFactor, timeoutMs: 30_000 };
     const { admin } = this.#client;
-    await admin.createTopic(topicName, {
+    await admin.topics.create(topicName, {
       ...options,
       partitions: Math.min(partitions, firstPartitions),
       config: { ...config, ...cleanupConfig(this.#world.seed) },
     });
-    if (this.#world.seed.transforms) await admin.createTopic(outputName, { ...options, config });
+    if (this.#world.seed.transforms) await admin.topics.create(outputName, { ...options, config });
   }
 
   /** Commits initial offsets, so that the group exists permanently and its epochs never restart. */
@@ -120,7 +120,7 @@ export class FleetOperator {
   /** `partitions` is the topic's new total. */
   addPartitions(partitions: number): void {
     void this.#try('add partitions', () =>
-      this.#client.admin.addPartitions(topicName, partitions, { timeoutMs: 5_000, force: true }),
+      this.#client.admin.topics.addPartitions(topicName, partitions, { timeoutMs: 5_000, force: true }),
     );
   }
 

@@ -138,7 +138,7 @@ describe('an in-process cluster', () => {
       for (;;) await producer.send('full', value);
     };
     await assert.rejects(fill(), { code: 'DISK_FULL' });
-    await fleet.client.admin.deleteTopic('full');
+    await fleet.client.admin.topics.delete('full');
     await waitFor('writes resume', () => producer.send('other', value), { retryErrors: true });
   });
 

@@ -53,7 +53,7 @@ export interface FleetOptions {
    */
   readonly settings?: Partial<Readonly<Record<FleetRole, Settings>>>;
   /**
-   * Topics to create before `startFleet` resolves, each with the options of `admin.createTopic`. This requires the
+   * Topics to create before `startFleet` resolves, each with the options of `admin.topics.create`. This requires the
    * gateway. A topic that already exists in a reopened directory is left unchanged. Default: none.
    */
   readonly topics?: Readonly<Record<string, CreateTopicOptions>>;
@@ -256,7 +256,7 @@ class FleetInProcess implements Fleet {
     const clientOptions = { ...entrance, clientId: 'testkit', timeoutMs: startTimeoutMs, clock: this.clock };
     this.#client = await connectAdministrator(clientOptions, this.security);
     for (const [name, options] of Object.entries(topics)) {
-      await this.#client.admin.createTopic(name, { ifNotExists: this.#isKept, ...options });
+      await this.#client.admin.topics.create(name, { ifNotExists: this.#isKept, ...options });
     }
   }
 

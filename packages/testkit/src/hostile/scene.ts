@@ -15,7 +15,7 @@ export const shortLimits: readonly string[] = [
 /** Creates the topics, and writes 16 MB to the abusive clients' topic for the slow readers. */
 export async function setScene(client: Pick<Client, 'admin' | 'producer'>): Promise<void> {
   for (const topic of Object.values(topics))
-    await client.admin.createTopic(topic, { partitions: 1, replicationFactor: 1 });
+    await client.admin.topics.create(topic, { partitions: 1, replicationFactor: 1 });
   await using producer = client.producer({ compression: 'none' });
   const value = new Uint8Array(1024).fill(97);
   await producer.send(Array.from({ length: 16_000 }, () => ({ topic: topics.hostile, value, partition: 0 })));

@@ -58,7 +58,7 @@ export class Audit {
   /** Checks the records written since the last call. `where` names the round. */
   async check(where: string): Promise<void> {
     for (const { name } of topics) {
-      const description = await this.#options.client.admin.describeTopic(name);
+      const description = await this.#options.client.admin.topics.describe(name);
       for (const partition of description.topic.partitions) await this.#checkPartition(description, partition, where);
     }
   }
@@ -66,7 +66,7 @@ export class Audit {
   /** Rechecks every log from the start. */
   async checkAll(where: string): Promise<void> {
     for (const { name } of topics) {
-      const { topic } = await this.#options.client.admin.describeTopic(name);
+      const { topic } = await this.#options.client.admin.topics.describe(name);
       for (const { partition, replicas } of topic.partitions) {
         const place = partitionName(name, partition);
         const { values } = this.#knownOf(place);

@@ -26,7 +26,7 @@ export async function makeTopics(client: Client, isUnsafe: boolean): Promise<voi
       ...(replicas > 1 && { 'min.insync.replicas': '2' }),
       ...flush,
     };
-    await client.admin.createTopic(name, { partitions, replicationFactor: replicas, config });
+    await client.admin.topics.create(name, { partitions, replicationFactor: replicas, config });
   }
 }
 

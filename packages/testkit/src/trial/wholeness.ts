@@ -52,7 +52,7 @@ const allPartitions = topics.flatMap(({ name, partitions }) => {
 async function missingReplicas({ admin }: Client): Promise<string | undefined> {
   try {
     for (const { name, replicas } of topics) {
-      const { topic } = await admin.describeTopic(name, { timeoutMs: 5_000 });
+      const { topic } = await admin.topics.describe(name, { timeoutMs: 5_000 });
       const lame = topic.partitions.find(({ leaderId, inSyncReplicas }) => {
         return leaderId === 0 || inSyncReplicas.length < replicas;
       });

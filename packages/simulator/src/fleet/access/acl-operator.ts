@@ -66,7 +66,7 @@ export class AclOperator {
     await this.createRules();
     for (const topic of guestTopics) {
       await insist(world, () =>
-        this.#admin.createTopic(topic, { partitions: 1, replicationFactor, ifNotExists: true }),
+        this.#admin.topics.create(topic, { partitions: 1, replicationFactor, ifNotExists: true }),
       );
     }
   }

@@ -74,7 +74,7 @@ export class BackendWorkload {
   async prepare(deletions: Deletions): Promise<void> {
     const { replicationFactor, minInsyncReplicas } = this.#world.seed;
     const config = { 'min.insync.replicas': String(minInsyncReplicas), 'retention.ms': '-1' };
-    await this.#client.admin.createTopic(topic, { partitions: this.#seed.partitions, replicationFactor, config });
+    await this.#client.admin.topics.create(topic, { partitions: this.#seed.partitions, replicationFactor, config });
     await this.#workCallers.prepare(deletions);
     this.#secondGateway.start();
   }

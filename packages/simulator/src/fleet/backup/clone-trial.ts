@@ -26,7 +26,7 @@ export class CloneTrial {
   async run(): Promise<void> {
     const { scheduler, seed } = this.#world;
     const original = await this.#sites.use(new Site(this.#world, 'original', this.#objects)).start();
-    await original.admin.createTopic(topicName, {
+    await original.admin.topics.create(topicName, {
       partitions: 1,
       replicationFactor: seed.brokers,
       config: smallTiered,
@@ -48,7 +48,7 @@ export class CloneTrial {
     this.step = 'the original reclaims the store';
     clone.kill();
     await insist(this.#world, () => original.admin.backup.resume({ reclaim: true }));
-    await original.admin.deleteTopic(topicName);
+    await original.admin.topics.delete(topicName);
     void writePoints(this.#world, original.admin);
     this.step = "the deleted topic's objects expire";
     while (this.#remoteKeys().length > 0) await scheduler.time.pass(500);
@@ -59,9 +59,9 @@ export class CloneTrial {
     const world = this.#world;
     const { admin } = clone;
     const deletions = [
-      () => admin.deleteTopic(topicName),
+      () => admin.topics.delete(topicName),
       () => admin.deleteRecords([{ topic: topicName, partition: 0, beforeOffset: original.content.length }]),
-      () => admin.alterTopicConfig(topicName, { set: { 'retention.ms': '1' } }),
+      () => admin.topics.configure(topicName, { set: { 'retention.ms': '1' } }),
     ];
     const events = [
       () => attempt(world, 'clone: resumes', () => admin.backup.resume()),

@@ -53,7 +53,7 @@ export class ErasureTrial {
 
   async run(): Promise<void> {
     const { admin, client } = await this.#site.start();
-    for (const topic of ['messages', 'notes']) await admin.createTopic(topic, topicOptions);
+    for (const topic of ['messages', 'notes']) await admin.topics.create(topic, topicOptions);
     await admin.queues.create('jobs', { partitions: 1, ifNotExists: true, leaseMs: 2_000, keepResultsMs: 3_600_000 });
     const worker = client.queue('jobs', { value: codec.string }).work(({ value }) => value, ignoreErrors);
     const steps = [this.#changeMessages, this.#replaceTopic, this.#eraseJob, this.#move, this.#crash, this.#judge];
@@ -135,7 +135,7 @@ export class ErasureTrial {
       ({ restoreId } = await admin.backup.plan({ topic: 'messages', as }));
     });
     await insist(this.#world, () => admin.backup.restore(restoreId, { partial: true }));
-    await insist(this.#world, () => admin.deleteTopic(as), 'TOPIC_NOT_FOUND');
+    await insist(this.#world, () => admin.topics.delete(as), 'TOPIC_NOT_FOUND');
     for (const removal of this.#removals) {
       if (removal.topic === 'messages') Object.assign(removal, { erasedAtMs: this.#nowMs, promisedMs: undefined });
     }
@@ -148,8 +148,8 @@ export class ErasureTrial {
     const text = this.#newText();
     await client.producer({ compression: 'none' }).send('notes', text);
     await this.#pass(5_000 * this.#random.next());
-    await insist(this.#world, () => admin.deleteTopic('notes'), 'TOPIC_NOT_FOUND');
-    await insist(this.#world, () => admin.createTopic('notes', topicOptions));
+    await insist(this.#world, () => admin.topics.delete('notes'), 'TOPIC_NOT_FOUND');
+    await insist(this.#world, () => admin.topics.create('notes', topicOptions));
     this.#follow('deleted topics', 'notes', [text]);
   }
 

@@ -86,8 +86,8 @@ export class RemovalTrial {
     const { admin, store } = this.#site;
     const options = { partitions: 1, replicationFactor: this.#world.seed.brokers, ifNotExists: true };
     const lags = { 'max.compaction.lag.ms': '3000', 'delete.retention.ms': '1000', 'retention.ms': '-1' };
-    await admin.createTopic('messages', { ...options, config: { ...lags, erasable: 'true' } });
-    await admin.createTopic('rows', { ...options, config: { ...lags, 'cleanup.policy': 'compact' } });
+    await admin.topics.create('messages', { ...options, config: { ...lags, erasable: 'true' } });
+    await admin.topics.create('rows', { ...options, config: { ...lags, 'cleanup.policy': 'compact' } });
     await admin.queues.create('jobs', { ...options, leaseMs: 2_000 });
     const onSent = (key: string): void => {
       if (!key.endsWith('-r')) return;
@@ -165,7 +165,7 @@ export class RemovalTrial {
       this.#model.judge({ topic, timeMs, startOffset: 0, records: await read(this.#site, as), cleanTimeMs: 0 });
       this.#world.counts.add('removal: concurrent restores');
     });
-    await insist(this.#world, () => admin.deleteTopic(as), 'TOPIC_NOT_FOUND');
+    await insist(this.#world, () => admin.topics.delete(as), 'TOPIC_NOT_FOUND');
     await this.#pass(3_000);
   }
 

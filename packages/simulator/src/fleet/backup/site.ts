@@ -131,14 +131,14 @@ export class Site implements Disposable {
     const { admin } = this;
     const options = { partitions: 1, replicationFactor: this.#world.seed.brokers, ifNotExists: true };
     if (kind === 'record') await this.client.producer().send({ topic: topicName, value });
-    else if (kind === 'topic') await insist(this.#world, () => admin.createTopic(value, options));
+    else if (kind === 'topic') await insist(this.#world, () => admin.topics.create(value, options));
     else await insist(this.#world, () => admin.quotas.set({ clientId: value, produceBytesPerSecond: 1_000_000 }));
     this.content.push(value);
   }
 
   /** Afterwards, no log differs from its backup. */
   async recreateTopic(): Promise<void> {
-    await insist(this.#world, () => this.admin.deleteTopic(topicName), 'TOPIC_NOT_FOUND');
+    await insist(this.#world, () => this.admin.topics.delete(topicName), 'TOPIC_NOT_FOUND');
     this.content = this.content.filter((value) => value !== topicName && !value.includes('-record-'));
     await this.change('topic', topicName);
   }

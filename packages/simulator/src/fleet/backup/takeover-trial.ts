@@ -32,7 +32,7 @@ export class TakeoverTrial {
   async run(): Promise<void> {
     let server = await this.#serve('server 0');
     const config = this.#random.next() < 0.5 ? smallTiered : {};
-    await server.admin.createTopic(topicName, { partitions: 1, replicationFactor: 1, config });
+    await server.admin.topics.create(topicName, { partitions: 1, replicationFactor: 1, config });
     for (let number = 1; number <= 3; number++) {
       for (let left = 10; left > 0; left--) await this.#write(server, true);
       await server.sync();

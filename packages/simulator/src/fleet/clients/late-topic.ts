@@ -43,7 +43,7 @@ export class LateTopic {
   async #make(): Promise<void> {
     const { replicationFactor } = this.#world.seed;
     const options = { partitions: 1, replicationFactor, ifNotExists: true, timeoutMs };
-    await insist(this.#world, () => this.#client.admin.createTopic(lateName, options));
+    await insist(this.#world, () => this.#client.admin.topics.create(lateName, options));
     const process = this.#history.nextProcess();
     const producer = this.#client.producer({ acks: 'all', requestTimeoutMs: 2_000 });
     for (let count = 0; this.#offsets.length < recordsCount && this.#world.failure === undefined; count++) {

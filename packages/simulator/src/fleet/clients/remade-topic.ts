@@ -95,13 +95,13 @@ export class RemadeTopic {
     const { admin } = this.#owner;
     const { replicationFactor } = this.#world.seed;
     for (;;) {
-      await this.#insist(() => admin.createTopic(remadeName, { replicationFactor, ifNotExists: true, timeoutMs }));
+      await this.#insist(() => admin.topics.create(remadeName, { replicationFactor, ifNotExists: true, timeoutMs }));
       this.#madeAtMs = this.#world.scheduler.time.nowMs;
       this.#world.counts.add('topics made anew');
       await this.#world.scheduler.time.pass(Math.min(exponential(this.#random, lastsMs), lastsMaxMs));
       if (this.#isOver) return;
       this.#deletedAtMs = this.#world.scheduler.time.nowMs;
-      await this.#insist(() => admin.deleteTopic(remadeName, { timeoutMs }));
+      await this.#insist(() => admin.topics.delete(remadeName, { timeoutMs }));
     }
   }
 

@@ -37,7 +37,7 @@ export class HealthWorkload {
     const { replicationFactor, minInsyncReplicas } = this.#world.seed;
     const { admin } = this.#client;
     const config = { 'min.insync.replicas': String(minInsyncReplicas) };
-    await admin.createTopic(topic, { partitions: partitions.length, replicationFactor, config });
+    await admin.topics.create(topic, { partitions: partitions.length, replicationFactor, config });
     await admin.queues.create(queue, { partitions: 1, replicationFactor });
     await admin.queues.describe(queue);
   }
@@ -53,7 +53,7 @@ export class HealthWorkload {
       );
     }
     this.#repeat('changing a setting', () =>
-      client.admin.alterTopicConfig(topic, { set: { 'retention.ms': String(1e9 + this.#nowMs) } }, bounds),
+      client.admin.topics.configure(topic, { set: { 'retention.ms': String(1e9 + this.#nowMs) } }, bounds),
     );
     this.#repeat('storing an offset', async () => {
       const options = { partitions: [{ topic, partition: 0 }], ...bounds };

@@ -64,7 +64,7 @@ export async function cutGateway(stage: Stage): Promise<void> {
   const [first, second] = [secondGatewayAddress, gatewayAddress];
   stage.startGateway(first);
   const client = openClientOfGateways(world, clientNumberOf('client of two gateways'), [first, second]);
-  await client.admin.createTopic(topic, { partitions: 2, replicationFactor: 3 });
+  await client.admin.topics.create(topic, { partitions: 2, replicationFactor: 3 });
   const producer = client.producer();
   const received = follow(client);
   let rounds = 0;

@@ -89,7 +89,7 @@ class Play {
     const { admin } = await this.#site.start();
     const config = { 'min.insync.replicas': '1', 'segment.bytes': '4096', 'max.message.bytes': '4096' };
     const options = { partitions: 1, replicationFactor: this.#seed.replicas, config, ifNotExists: true };
-    await insist(this.#world, () => admin.createTopic(topicName, options));
+    await insist(this.#world, () => admin.topics.create(topicName, options));
     await this.#write(15);
     await this.#transferLeadership();
     await this.#untilInSync();

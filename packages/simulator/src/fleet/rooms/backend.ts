@@ -57,7 +57,7 @@ export class RoomBackend {
     const sizes = { 'segment.bytes': '4096', 'max.message.bytes': '4096' };
     for (const [topic, own] of Object.entries(configs)) {
       const config = { ...own, ...sizes, 'min.insync.replicas': String(minInsyncReplicas) };
-      await insist(world, () => this.#client.admin.createTopic(topic, { ...layout, config, ifNotExists: true }));
+      await insist(world, () => this.#client.admin.topics.create(topic, { ...layout, config, ifNotExists: true }));
     }
     const join = (subject: string, room: string): Promise<void> =>
       access.track(access.newStay(subject, room).join, () => this.#setRow(subject, room, ''));

@@ -38,7 +38,7 @@ test("a former leader reports its successor's records neither as erased nor as a
       const backend = openClient(world, clientNumberOf('room backend'), true);
       const number = clientNumberOf('room moderator');
       const { admin } = openClientOfBroker(world, number, 1);
-      await backend.admin.createTopic('chat', { assignments: [[1, 2, 3]], config: { erasable: 'true' } });
+      await backend.admin.topics.create('chat', { assignments: [[1, 2, 3]], config: { erasable: 'true' } });
       await admin.erase('chat', { key: 'room' });
       stage.cutOff(1);
       stage.cutBoth([clientAddress + number], [2, 3].flatMap(addressesOfBroker));

@@ -78,7 +78,7 @@ export class Story {
     await this.#pass(2_000);
     await this.#createTopic('second');
     this.#machines.switchOff(2);
-    await this.#retry(() => this.#admin.addPartitions('first', partitions + 1));
+    await this.#retry(() => this.#admin.topics.addPartitions('first', partitions + 1));
     this.#writers.add('first', partitions);
     await this.#writers.progress();
     this.#machines.start(2);
@@ -142,7 +142,7 @@ export class Story {
   }
 
   async #createTopic(name: string): Promise<void> {
-    await this.#retry(() => this.#admin.createTopic(name, { partitions, ifNotExists: true }));
+    await this.#retry(() => this.#admin.topics.create(name, { partitions, ifNotExists: true }));
     for (let partition = 0; partition < partitions; partition++) this.#writers.add(name, partition);
   }
 

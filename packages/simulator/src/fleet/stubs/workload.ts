@@ -71,7 +71,8 @@ export class StubWorkload {
     this.#secondGateway.start();
     const topics = [inputTopic, outputTopic];
     if (this.#writer !== undefined) topics.push(roundsTopic);
-    for (const topic of topics) await this.#client.admin.createTopic(topic, { partitions, replicationFactor, config });
+    for (const topic of topics)
+      await this.#client.admin.topics.create(topic, { partitions, replicationFactor, config });
     while (this.#produced < backlog) await this.#produce(() => backlogBatch);
   }
 

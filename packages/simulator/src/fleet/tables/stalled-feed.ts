@@ -18,7 +18,7 @@ export async function openDuringStalledFeed(stage: Stage): Promise<void> {
   const { world } = stage;
   const direct = openClient(world, clientNumberOf('counter 1'), false);
   const viaGateway = openClient(world, clientNumberOf('counter 2'), true);
-  await viaGateway.admin.createTopic(tableName, { partitions: 1, config });
+  await viaGateway.admin.topics.create(tableName, { partitions: 1, config });
   const writer = await direct.table(tableName, { value: codec.string });
   const first = await viaGateway.table(tableName, { onlyKeys: ['deleted'] });
   await writer.set('deleted', 'value');

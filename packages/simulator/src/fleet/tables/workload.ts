@@ -71,7 +71,7 @@ export class TableWorkload {
       'max.message.bytes': '8192',
     };
     const { admin } = this.#clients[0] as Client;
-    await admin.createTopic(topic, { partitions: this.#seed.partitions, replicationFactor, config });
+    await admin.topics.create(topic, { partitions: this.#seed.partitions, replicationFactor, config });
   }
 
   start(): void {

@@ -60,7 +60,7 @@ class Play {
     const { admin } = await this.#site.start();
     const sizes = { 'min.insync.replicas': '1', 'segment.bytes': '4096', 'max.message.bytes': '4096' };
     const config = { ...sizes, ...tieredConfig({ bytes: 4_096 }) };
-    await admin.createTopic(topicName, { partitions: 1, replicationFactor: 2, config });
+    await admin.topics.create(topicName, { partitions: 1, replicationFactor: 2, config });
     await this.#offload();
     await (trial === 'repair' ? this.#repair() : this.#electUnclean(trial));
     await this.#world.scheduler.time.pass(2 * retentionMs);
@@ -87,7 +87,7 @@ class Play {
     });
     await opened.promise;
     const originals = countOriginals();
-    await admin.deleteTopic(topicName);
+    await admin.topics.delete(topicName);
     void writePoints(this.#world, admin);
     await this.#world.scheduler.time.pass(4 * retentionMs);
     if (!isDone && countOriginals() < originals)

@@ -118,10 +118,10 @@ export async function runGroupChaos(options: GroupChaosOptions): Promise<GroupSu
 }
 
 async function makeTopics({ client }: TestFleet, partitions: number, isTransactional: boolean): Promise<void> {
-  await client.admin.createTopic(inputTopic, { partitions, replicationFactor: 3 });
+  await client.admin.topics.create(inputTopic, { partitions, replicationFactor: 3 });
   if (!isTransactional) return;
   // Each partition that a transaction writes to costs as much as one that is read.
-  await client.admin.createTopic(outputTopic, { partitions: 1, replicationFactor: 3 });
+  await client.admin.topics.create(outputTopic, { partitions: 1, replicationFactor: 3 });
 }
 
 function emptyFolder(folder: string): string {
