@@ -66,13 +66,13 @@ async function measure({ folder, scale, serverNodeOptions }: SuiteOptions): Prom
   const joinLate = async (): Promise<CatchUp> => {
     const { signal } = loadEnded;
     await sleep(msOf('lateGroup') - msOf('retentionCheck'), undefined, { signal });
-    await mq.admin.topics.configure(topic, { set: { 'retention.ms': '-1' } });
+    await mq.admin.topics.configure(topic, { config: { 'retention.ms': '-1' } });
     // A deletion that has already begun needs time to finish.
     await sleep(msOf('retentionCheck'), undefined, { signal });
     say('  the late group starts');
     const late = await catchUp(mq, topic, signal);
     say(`  the late group has caught up: ${formatCount(late.records)} records in ${formatNumber(late.seconds)} s`);
-    await mq.admin.topics.configure(topic, { set: retention });
+    await mq.admin.topics.configure(topic, { config: retention });
     return late;
   };
   const load = async (): Promise<Minute[]> => {

@@ -46,7 +46,7 @@ export async function startTiered(
     store,
     async offload(topic) {
       const { admin } = client;
-      await admin.topics.configure(topic, { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
+      await admin.topics.configure(topic, { config: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
       const isOffloaded = async (): Promise<boolean> => {
         await admin.backup.sync();
         return (await admin.listOffsets(topic, 'latest', { sizes: true })).every(({ sizeBytes }) => sizeBytes === 0);

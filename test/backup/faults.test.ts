@@ -151,7 +151,7 @@ test('while the store is down, writes succeed and retention waits', async () => 
   await write(client, 'orders', numbered(0, 20, 800));
   await assert.rejects(client.admin.backup.sync(), { code: 'BACKUP_STORE_FAILED' });
   // This shows that retention has run since.
-  await client.admin.topics.configure('control', { set: { 'retention.bytes': '1' } });
+  await client.admin.topics.configure('control', { config: { 'retention.bytes': '1' } });
   await waitFor('retention of what was backed up', async () => (await startOf(client, 'control')) > 0);
   assert.equal(await startOf(client, 'orders'), 0);
 

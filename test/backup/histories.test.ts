@@ -82,7 +82,7 @@ for (const [what, change, problem] of [
     // Its offsets and its metadata version overtake those of the backup.
     await write(older.client, 'orders', ['other', 'other']);
     for (let index = 0; index < 10; index++) {
-      await admin.topics.configure('orders', { set: { 'retention.ms': '-1' } });
+      await admin.topics.configure('orders', { config: { 'retention.ms': '-1' } });
       await admin.topics.configure('orders', { remove: ['retention.ms'] });
     }
     await older.broker(1).stop();

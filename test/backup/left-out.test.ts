@@ -7,7 +7,8 @@ import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 import { numbered, objectsOf, offsetsOf, restore, startBackedUp, storeDirectory, valuesOf, write } from './cluster.ts';
 
 const leftOut = { 'backup.enable': 'false' };
-const setBackup = ({ admin }, topic, isOn) => admin.topics.configure(topic, { set: { 'backup.enable': String(isOn) } });
+const setBackup = ({ admin }, topic, isOn) =>
+  admin.topics.configure(topic, { config: { 'backup.enable': String(isOn) } });
 
 /** Returns a time at which the backup has a point of its own, and which has passed. */
 async function sync({ client, clock }) {
@@ -77,7 +78,7 @@ test('each time is restored by the setting that it had, and retention waits only
   const onMs = await sync(fleet);
   await setBackup(client, 't', false);
   await write(client, 't', numbered(0, 3, 3_000));
-  await client.admin.topics.configure('t', { set: { 'retention.bytes': '1' } });
+  await client.admin.topics.configure('t', { config: { 'retention.bytes': '1' } });
   await waitFor('retention, without a round', async () => (await valuesOf(client, 't')).length === 1);
   const offMs = await sync(fleet);
   await write(client, 't', ['meanwhile']);
@@ -155,9 +156,9 @@ test('the setting is refused where it cannot work', async () => {
     [() => admin.queues.create('new', { config: leftOut }), /does not apply to a queue/],
     [() => setBackup(client, '__queues~state', false), /is an internal topic/],
     [() => setBackup(client, 'old', false), /conflicts with remote.storage.enable/],
-    [() => admin.topics.configure('beats', { set: tiered }), /conflicts with remote.storage.enable/],
+    [() => admin.topics.configure('beats', { config: tiered }), /conflicts with remote.storage.enable/],
     [() => admin.backup.plan({ topic: 'old', as: 'copy', config: leftOut }), /conflicts with remote.storage.enable/],
-    [() => admin.clusterConfig.alter({ set: leftOut }), /cannot be a cluster-wide default/],
+    [() => admin.clusterConfig.alter({ config: leftOut }), /cannot be a cluster-wide default/],
   ])
     await assert.rejects(call(), { code: 'INVALID_CONFIG', message });
 });

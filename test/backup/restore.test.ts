@@ -22,7 +22,7 @@ test('a secured single node is restored into a cluster, with records, settings, 
   {
     await using _ = old;
     const { client } = old;
-    await client.admin.clusterConfig.alter({ set: { 'retention.ms': '30d' } });
+    await client.admin.clusterConfig.alter({ config: { 'retention.ms': '30d' } });
     await client.admin.topics.create('orders', { partitions: 3, config: { 'max.message.bytes': '2 MiB' } });
     await client.admin.topics.create('empty', { partitions: 2 });
     await client.admin.users.set('billing', 'a long enough password');
@@ -130,7 +130,7 @@ test('a topic is restored to a time between two rounds, before its records were 
   const at = (await readAll(client, 'orders')).at(-1).timestampMs + 500;
   clock.advance(1_000);
   await write(client, 'orders', numbered(5, 9));
-  await client.admin.topics.configure('orders', { set: { 'retention.ms': '-1' } });
+  await client.admin.topics.configure('orders', { config: { 'retention.ms': '-1' } });
   await client.admin.backup.sync();
   await client.admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 8 }]);
   await client.admin.backup.sync();

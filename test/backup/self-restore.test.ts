@@ -169,7 +169,7 @@ test('a tiered topic comes back, even if a server dies during its copy, and outl
   const { store, start } = hosts(t, '--backup.retention-ms=2s');
   const values = numbered(0, 100, 60_000);
   const first = await start('first', startEmpty);
-  await first.client.admin.topics.configure('orders', { set: { ...tiered, 'local.retention.ms': '1' } });
+  await first.client.admin.topics.configure('orders', { config: { ...tiered, 'local.retention.ms': '1' } });
   await write(first.client, 'orders', values);
   await untilOffloaded(first.client, 'orders');
   await first.stop('SIGTERM');

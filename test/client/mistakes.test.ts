@@ -156,7 +156,7 @@ test('connect does not warn if another of its gateways responds', async (t) => {
 test('admin.topics has the names of admin.queues', async () => {
   await admin.topics.create('orders', { partitions: 2 });
   await admin.topics.addPartitions('orders', 3);
-  await admin.topics.configure('orders', { set: { 'retention.ms': '86400000' } });
+  await admin.topics.configure('orders', { config: { 'retention.ms': '86400000' } });
   const { topic, config } = await admin.topics.describe('orders');
   assert.equal(topic.partitions.length, 3);
   assert.equal(config.find(({ name }) => name === 'retention.ms').value, '86400000');

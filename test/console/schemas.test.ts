@@ -111,7 +111,7 @@ describe('schemas in the console', needsChromium, () => {
     await tab.seesRows('Versions', columns(0), ['2', '1']);
     await tab.seesRows('Fields of shop.Item', columns(1, 2, 3), ['size shop.Size S, L']);
     await tab.sees('Not enforced');
-    await client.admin.topics.configure('live', { set: { 'schema.enforce': 'true' } });
+    await client.admin.topics.configure('live', { config: { 'schema.enforce': 'true' } });
     await tab.sees('Version 2 is enforced');
     await tab.audit();
     await tab.click('1', 'link');
@@ -123,7 +123,7 @@ describe('schemas in the console', needsChromium, () => {
     await tab.sees('"title": "<b>Reading</b>"');
     await tab.sees('$dynamicRef at "#/items"');
     await tab.sees('Full compatibility');
-    await client.admin.topics.configure('readings', { set: { 'schema.compatibility': 'backward' } });
+    await client.admin.topics.configure('readings', { config: { 'schema.compatibility': 'backward' } });
     await tab.sees('Backward compatibility');
     await tab.audit();
   });

@@ -108,7 +108,7 @@ test('a broker that starts under older metadata deletes nothing', async () => {
   // The old client waits for the highest version that it has seen, which the older history may not reach.
   await using restarted = await connect({ url: cluster.url });
   assert.deepEqual((await restarted.admin.describeCluster()).deletionPausedBrokers, [1]);
-  await restarted.admin.topics.configure('older', { set: { 'retention.ms': '1' } });
+  await restarted.admin.topics.configure('older', { config: { 'retention.ms': '1' } });
   await restarted.producer().send('older', 'e');
   assert.deepEqual([await cluster.read('older', restarted), cluster.logs()], [['a', 'c', 'd', 'e'], 2]);
 

@@ -30,7 +30,7 @@ const slowly = { 'max.compaction.lag.ms': '1h' };
 
 /** Resolves once the logs themselves have lost the erased records. */
 async function rewrite(topic) {
-  await admin.topics.configure(topic, { set: { 'max.compaction.lag.ms': 1 } });
+  await admin.topics.configure(topic, { config: { 'max.compaction.lag.ms': 1 } });
   const { erasedAtMs } = await admin.erasureStatus(topic);
   await waitFor('the rewrite', async () =>
     (await admin.erasureStatus(topic, { erasedAtMs })).holders.every(({ kind }) => kind !== 'disk'),
@@ -168,14 +168,14 @@ test('the setting is needed, has a finite lag, is permanent, and excludes queues
   const invalid = (message) => ({ code: 'INVALID_CONFIG', message });
   await admin.topics.create('plain');
   await assert.rejects(admin.erase('plain', { key: 'a' }), invalid(/erasable=true/));
-  await admin.topics.configure('plain', { set: { erasable: true } });
+  await admin.topics.configure('plain', { config: { erasable: true } });
   await admin.erase('plain', { key: 'a' });
   const { config } = await admin.topics.describe('plain');
   assert.equal(config.find(({ name }) => name === 'max.compaction.lag.ms').value, '86400000');
   await assert.rejects(admin.topics.configure('plain', { remove: ['erasable'] }), invalid(/turned off/));
   await assert.rejects(create('tiered', 1, { 'remote.storage.enable': true }), invalid(/store cannot be erased/));
   await assert.rejects(create('jobs', 1, { 'cleanup.policy': 'queue' }), invalid(/queue/));
-  await assert.rejects(admin.clusterConfig.alter({ set: { erasable: true } }), invalid(/cluster-wide/));
+  await assert.rejects(admin.clusterConfig.alter({ config: { erasable: true } }), invalid(/cluster-wide/));
 });
 
 test("ifSubject erases only that author's record, and a repeat writes nothing", async () => {

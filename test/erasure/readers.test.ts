@@ -110,7 +110,7 @@ test('the last records reach across what compaction has removed since an earlier
   await admin.topics.create('latest', { partitions: 1, config: { 'cleanup.policy': 'compact' } });
   for (const value of ['a', 'b', 'c1', 'c2', 'c3']) await client.producer().send('latest', value, { key: value[0] });
   assert.deepEqual(await consume('latest', { from: { last: 2 } }), ['c2', 'c3']);
-  await admin.topics.configure('latest', { set: { 'max.compaction.lag.ms': '1000' } });
+  await admin.topics.configure('latest', { config: { 'max.compaction.lag.ms': '1000' } });
   await waitFor('the compaction', async () => {
     fleet.clock.advance(1_000);
     return (await consume('latest')).length === 3;
@@ -143,7 +143,7 @@ test('markers count for nothing, and records stay hidden, after a restart and af
   await restart();
   await check();
   const before = await size();
-  await admin.topics.configure('counted', { set: { 'max.compaction.lag.ms': 1 } });
+  await admin.topics.configure('counted', { config: { 'max.compaction.lag.ms': 1 } });
   await waitFor('the rewrite', async () => (await size()) < before);
   await check();
   await restart();

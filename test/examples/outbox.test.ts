@@ -179,7 +179,7 @@ describe('the PostgreSQL outbox', needsPostgres, () => {
   test('a job that breaks the schema does not keep the others of its batch from running', async () => {
     const runs = await work('typed');
     await fleet.client.admin.schemas.set('typed', { jsonSchema: { type: 'number' } });
-    await fleet.client.admin.topics.configure('typed', { set: { 'schema.enforce': 'true' } });
+    await fleet.client.admin.topics.configure('typed', { config: { 'schema.enforce': 'true' } });
     await insert(database, 'typed', [1, 'two', 3]);
     await using _relay = relayInProcess();
     await until('the valid jobs', async () => runs.length === 2 && (await count('outbox')) === 1);

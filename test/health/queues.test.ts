@@ -46,7 +46,7 @@ test('a schedule whose job is refused is an error until its cause is corrected',
   const queue = client.queue('reports');
   await using _worker = queue.work(() => undefined);
   await queue.schedule('nightly', { everyMs: 1_000 }, 'x'.repeat(5_000));
-  await client.admin.topics.configure('reports', { set: { 'max.message.bytes': '1024' } });
+  await client.admin.topics.configure('reports', { config: { 'max.message.bytes': '1024' } });
   assert.match(
     (await raised(client, 'SCHEDULE_FAILING', clock)).message,
     /queue reports.*"nightly".*max\.message\.bytes/,
@@ -115,7 +115,7 @@ test('a caller sees only the subjects that it may describe, but every error coun
   assert.deepEqual(await subjectsOf('operator', { resourceType: 'cluster' }), ['broker 1']);
 
   await fleet.client.queue('theirs').schedule('nightly', { everyMs: 1_000 }, 'x'.repeat(5_000));
-  await admin.topics.configure('theirs', { set: { 'max.message.bytes': '1024' } });
+  await admin.topics.configure('theirs', { config: { 'max.message.bytes': '1024' } });
   await raised(fleet.client, 'SCHEDULE_FAILING', fleet.clock);
   assert.deepEqual(await subjectsOf('nobody'), []);
   const login = ['--user', 'operator', '--tls-ca', fleet.security.caFile];

@@ -47,7 +47,7 @@ test('a Kafka client gets the append time, also for a retry, and each batch keep
     return Number(logAppendTimeMs);
   };
   assert.equal(await produce(0, 1234), -1);
-  await admin.topics.configure(topic, { set: appendTime });
+  await admin.topics.configure(topic, { config: appendTime });
   const timeMs = await produce(1, 2 ** 60);
   assert.equal(await produce(1, 2 ** 60), timeMs);
   await admin.topics.configure(topic, { remove: Object.keys(appendTime) });
@@ -82,7 +82,7 @@ test('append times survive retention, compaction, a restore and a change of lead
   assert.deepEqual(await timesOf((await kafka.fetch(topic)).records), times);
   assert.deepEqual([await offsetAt(topic, times[0]), await offsetAt(topic, times[2] + 1)], [0, -1]);
 
-  await admin.topics.configure(topic, { set: { 'max.compaction.lag.ms': '1' } });
+  await admin.topics.configure(topic, { config: { 'max.compaction.lag.ms': '1' } });
   await waitFor('compaction', async () => (await consumedTimes(topic)).length === 2);
   assert.deepEqual(await consumedTimes(topic), times.slice(1));
 

@@ -47,7 +47,7 @@ async function recordsOf(wire, topic, start = 0) {
 
 test('records, settings and groups arrive at the same offsets, and a backup restores them', async () => {
   const { admin } = source.client;
-  await admin.clusterConfig.alter({ set: { 'retention.ms': '-1' } });
+  await admin.clusterConfig.alter({ config: { 'retention.ms': '-1' } });
   await admin.topics.create('a-plain', { partitions: 2 });
   await admin.topics.create('a-stamped', { config: { 'message.timestamp.type': 'LogAppendTime' } });
   await admin.topics.create('a-emptied');
@@ -134,7 +134,7 @@ test('a tiered topic is compared and opened although its records have moved to t
   terminal.interrupt();
   await following;
   const { admin } = target.client;
-  await admin.topics.configure('c-tiered', { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
+  await admin.topics.configure('c-tiered', { config: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
   await waitFor('all records are in the store', async () => {
     const [usage] = (await admin.metrics.topics()).topics.filter(({ topic }) => topic === 'c-tiered');
     return usage?.remoteBytes > 280_000;

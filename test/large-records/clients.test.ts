@@ -230,7 +230,7 @@ test('a record may have 100,000 headers, which every reader gets', async () => {
 
 test('a queue keeps its limits, whatever the defaults for topics are', async () => {
   const { admin } = wide.client;
-  await admin.clusterConfig.alter({ set: large });
+  await admin.clusterConfig.alter({ config: large });
   await admin.queues.create('jobs');
   await admin.topics.create('inherits');
   const limitOf = async (name) =>

@@ -35,7 +35,7 @@ test('large records and many headers need the level', async () => {
   await admin.features.update({ levels: { 'metadata.version': 24 } });
   await waitFor('many headers', async () => (await writeHeaders()) === 0);
   assert.equal(await writeLarge(), 'MESSAGE_TOO_LARGE');
-  await admin.topics.configure('rows', { set: large });
+  await admin.topics.configure('rows', { config: large });
   assert.equal((await limit()).value, String(15 * mib));
   await waitFor('a large record', async () => (await writeLarge()) === 1);
 });

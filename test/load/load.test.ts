@@ -265,7 +265,7 @@ test('an interrupted write is replayed for 23 hours, whatever has changed, and i
   const lines = jsonLines(5_000);
   const [soon, late] = [await interruptedLoad(lines), await interruptedLoad(lines)];
   await fleet.client.admin.topics.addPartitions(soon, 5);
-  await fleet.client.admin.topics.configure(soon, { set: { 'max.message.bytes': '1048576' } });
+  await fleet.client.admin.topics.configure(soon, { config: { 'max.message.bytes': '1048576' } });
   fleet.clock.advance(22 * hour);
   await assert.rejects(load(soon, bytesOf(lines.with(9, '9'))), {
     message: /lines 1 to 5000, which may be partly stored/,

@@ -93,7 +93,7 @@ test('20,000 flights with their own timestamps, compressed', async () => {
   for (const flight of flights) flight.date = `${flight.date.replaceAll('/', '-').replace(' ', 'T')}:00.000Z`;
   const topic = 'routes';
   await createTable(topic, Object.keys(flights[0]), flights.map(Object.values));
-  await fleet.client.admin.topics.configure(topic, { set: { 'retention.ms': '-1' } });
+  await fleet.client.admin.topics.configure(topic, { config: { 'retention.ms': '-1' } });
   await fleet.client.producer({ compression: 'lz4' }).send(
     flights.map((each) => ({
       topic,

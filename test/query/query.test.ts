@@ -215,7 +215,7 @@ describe('a query sees what a consumer sees', () => {
     await fill('compacted', 1, records, { compression: 'lz4', batchRecords: 20 });
     const count = async () => Number((await gateway.query({ topics: ['compacted'], select: ['count()'] })).table[0]);
     await waitFor('compaction', async () => (await count()) < 450, { intervalMs: 100 });
-    await admin.topics.configure('compacted', { set: { 'cleanup.policy': 'delete' } });
+    await admin.topics.configure('compacted', { config: { 'cleanup.policy': 'delete' } });
     await waitFor('the last compaction pass', () => assertSameAsConsumer('compacted'), { retryErrors: true });
   });
 

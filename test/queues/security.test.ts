@@ -136,7 +136,7 @@ test('choosing a stream topic needs WRITE, CREATE or ALTER on it, but keeping on
   await assert.rejects(admin.queues.create('a.new', { streamTopic: 'b.orders' }), refusal);
   await admin.queues.create('a.new', { streamTopic: 'a.chunks' });
   for (const name of ['b.orders', ' b.orders ', 'b.jobs'])
-    await assert.rejects(admin.topics.configure('a.new', { set: { 'queue.stream.topic': name } }), refusal);
+    await assert.rejects(admin.topics.configure('a.new', { config: { 'queue.stream.topic': name } }), refusal);
 
   await admin.queues.create('a.old', { streamTopic: 'b.orders', ifNotExists: true });
   await admin.queues.configure('a.old', { attempts: 5 });

@@ -117,7 +117,7 @@ test('a stream topic that is not erasable is a holder, whose advice works', asyn
   await queue.result(await queue.add('of ann', { key: 'ann' }));
   await admin.erase('fixed', { key: 'ann' });
   assert.match(await streamHolders('fixed'), /Set erasable=true on it, and erase again/);
-  await admin.topics.configure(topic, { set: erasable.config });
+  await admin.topics.configure(topic, { config: erasable.config });
   await admin.erase('fixed', { key: 'ann' });
   assert.deepEqual([await textsOf(read), await streamHolders('fixed')], [[], '']);
 });
@@ -198,7 +198,7 @@ test('the advice for a missing setting and a missing topic leads to a working qu
   await assert.rejects(run(), /admin\.queues\.configure\('bare', \{ streamTopic \}\)/);
   await admin.queues.configure('bare', { streamTopic: 'Later' });
   assert.equal((await admin.queues.describe('bare')).settings.streamTopic, 'Later');
-  await assert.rejects(run(), /cannot write to Later, .*admin\.createTopic/);
+  await assert.rejects(run(), /cannot write to Later, .*admin\.topics\.create/);
   await admin.topics.create('Later');
   await run();
   assert.deepEqual(errors, ['INVALID_CONFIG', 'TOPIC_NOT_FOUND']);

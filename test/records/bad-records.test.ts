@@ -170,7 +170,7 @@ test('any thrown value is retried and dead-lettered, and every failure can be lo
 
 test('records without a key cause one warning if their topic only compacts, also by default', async (t) => {
   const warn = t.mock.method(console, 'warn', () => undefined);
-  await client.admin.clusterConfig.alter({ set: { 'cleanup.policy': 'compact' } });
+  await client.admin.clusterConfig.alter({ config: { 'cleanup.policy': 'compact' } });
   t.after(() => client.admin.clusterConfig.alter({ remove: ['cleanup.policy'] }));
   await client.admin.topics.create('compacted');
   await client.admin.topics.create('both', { config: { 'cleanup.policy': 'compact,delete' } });

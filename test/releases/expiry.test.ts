@@ -24,9 +24,9 @@ async function granularityOf({ admin }, topic) {
 }
 
 const paths = [
-  [[20], /-c retention\.granularity=record/, { set: { 'retention.granularity': 'record' } }],
+  [[20], /-c retention\.granularity=record/, { config: { 'retention.granularity': 'record' } }],
   [[16, 17], /--remove message\.format\.version/, { remove: ['message.format.version'] }],
-  [[19, 20], /-c retention\.granularity=record/, { set: { 'retention.granularity': 'record' } }],
+  [[19, 20], /-c retention\.granularity=record/, { config: { 'retention.granularity': 'record' } }],
 ];
 
 for (const [levels, advice, change] of paths) {
@@ -40,7 +40,7 @@ for (const [levels, advice, change] of paths) {
     await using fleet = await startOld(data, store, { logger });
     const { client } = fleet;
     const { admin } = client;
-    await admin.clusterConfig.alter({ set: config });
+    await admin.clusterConfig.alter({ config });
     await admin.topics.create('inheriting');
     await client.producer().send('profiles', 'old', { key: 'old' });
     await age(fleet, 6);

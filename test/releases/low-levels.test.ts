@@ -22,7 +22,7 @@ test('each feature is refused just below its level', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder: directory.path }, settings });
   const { client } = fleet;
   const { admin } = client;
-  const configure = (set) => admin.topics.configure(topic, { set });
+  const configure = (set) => admin.topics.configure(topic, { config: set });
   const hasJournal = () => existsSync(join(directory.path, 'broker-1', 'journal'));
   await admin.topics.create(topic, { partitions: 2 });
   {

@@ -33,7 +33,7 @@ test('versions and their numbering survive a snapshot and a restart of every pro
     readdirSync(join(processes.dataFolder, 'controller-1'), { recursive: true }).filter((name) => /snap/.test(name));
   const earlier = snapshots();
   for (let index = 0; index < 25; index++)
-    await admin.topics.configure('kept', { set: { 'retention.ms': `${1e9 + index}` } });
+    await admin.topics.configure('kept', { config: { 'retention.ms': `${1e9 + index}` } });
   await waitFor('a new snapshot', () => snapshots().some((name) => !earlier.includes(name)));
 
   const roles = ['controller', 'broker', 'gateway'];

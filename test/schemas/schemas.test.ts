@@ -110,7 +110,7 @@ test('backward mode allows a new enum value, and a refusal suggests it only wher
   await create('widened', of(1));
   await assert.rejects(schemas.set('widened', of(1, 2)), /set schema.compatibility=backward/);
   await assert.rejects(schemas.set('widened', of(2)), { message: /^(?!.*backward).*no longer allows/ });
-  await admin.topics.configure('widened', { set: { 'schema.compatibility': 'backward' } });
+  await admin.topics.configure('widened', { config: { 'schema.compatibility': 'backward' } });
   assert.partialDeepStrictEqual(await schemas.set('widened', of(1, 2)), { version: 2, forced: false });
   await assert.rejects(schemas.set('widened', of(2)), { code: 'SCHEMA_INCOMPATIBLE' });
   await schemas.set('widened', of(1), { force: true });
@@ -146,7 +146,7 @@ test('a schema that cannot be stored is refused with the cause', async () => {
   await refuses({ description: 'x'.repeat(300_000) }, 'LIMIT_EXCEEDED', /the limit is 262144/);
   await assert.rejects(schemas.set('missing', v1), { code: 'TOPIC_NOT_FOUND' });
   await assert.rejects(schemas.set('refusals', { protobuf: 'text' }), { code: 'INVALID_REQUEST' });
-  await assert.rejects(admin.clusterConfig.alter({ set: { 'schema.enforce': 'true' } }), { code: 'INVALID_CONFIG' });
+  await assert.rejects(admin.clusterConfig.alter({ config: { 'schema.enforce': 'true' } }), { code: 'INVALID_CONFIG' });
 
   await using producer = client.producer();
   await assert.rejects(producer.send({ topic: 'refusals', value: 'x' }), {
@@ -195,7 +195,7 @@ test('a new version and the setting are in effect when their calls return, and t
   await schemas.set('timing', v2);
   await send(encode({ id: 2, quantity: 1, note: 'n' }));
   await send(null);
-  await admin.topics.configure('timing', { set: { 'schema.enforce': 'false' } });
+  await admin.topics.configure('timing', { config: { 'schema.enforce': 'false' } });
   await send(encode({ id: 3 }));
   assert.deepEqual(await storedIds('timing'), [2, undefined, 3]);
 });
@@ -227,7 +227,7 @@ test('a retry of a stored batch gets its first result, although the schema now r
       baseSequence: 0,
     });
   assert.equal(await write(), 0);
-  await admin.topics.configure('retry', { set: { 'schema.enforce': 'true' } });
+  await admin.topics.configure('retry', { config: { 'schema.enforce': 'true' } });
   assert.equal(await write(), 0);
   await schemas.set('retry', v1);
   assert.equal(await write(), 0);

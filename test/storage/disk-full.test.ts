@@ -142,7 +142,7 @@ describe('a full disk', needsMount, () => {
       .ended;
     assert.equal(consumed.code, 0, consumed.stderr);
     assert.match((await fleetmq(['group', 'list', `--url=${url}`]).ended).stdout, /^g +empty/m);
-    await client.admin.topics.configure('debug', { set: { 'retention.ms': '1000' } });
+    await client.admin.topics.configure('debug', { config: { 'retention.ms': '1000' } });
     await using producer = client.producer();
     await producer.send('orders', value);
     await client.admin.topics.delete('debug');

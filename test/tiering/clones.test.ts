@@ -13,11 +13,11 @@ const anotherCopy = /another copy of this cluster.*backup resume --reclaim/;
 
 const deletions = {
   deleted: (admin) => admin.topics.delete('deleted'),
-  shortened: (admin) => admin.topics.configure('shortened', { set: { 'retention.ms': '1' } }),
+  shortened: (admin) => admin.topics.configure('shortened', { config: { 'retention.ms': '1' } }),
   truncated: (admin) => admin.deleteRecords([{ topic: 'truncated', partition: 0, beforeOffset: values.length }]),
   disabled: (admin) =>
     admin.topics.configure('disabled', {
-      set: { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' },
+      config: { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' },
     }),
 };
 
@@ -115,7 +115,7 @@ test("the original's backup regains the records that a clone deleted before they
     const { admin } = clone.client;
     await admin.deleteRecords(names.map((name) => ({ topic: name, partition: 0, beforeOffset: all.length })));
     // This ends the tail, although nothing is left to put into its chunk.
-    await admin.topics.configure(topic, { set: { 'retention.ms': '1' } });
+    await admin.topics.configure(topic, { config: { 'retention.ms': '1' } });
     await waitFor('the backup', () => admin.backup.resume(), patiently);
   }
   await using production = await site.start('production');
@@ -146,7 +146,7 @@ test('a first tiered topic that is created after the cloning is not taken for an
 async function overtake({ client: { admin } }) {
   await admin.topics.create('scratch', { partitions: 1 });
   for (let index = 0; index < 30; index++)
-    await admin.topics.configure('scratch', { set: { 'retention.ms': String(60_000 + index) } });
+    await admin.topics.configure('scratch', { config: { 'retention.ms': String(60_000 + index) } });
 }
 
 test('resume protects an original that stopped before its next heartbeat', async () => {

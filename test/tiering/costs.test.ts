@@ -46,7 +46,7 @@ await admin.topics.create(topic, { partitions });
     await producer.send(Array.from({ length: partitions }, (_, partition) => ({ ...record, partition })));
   }
 }
-await admin.topics.configure(topic, { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
+await admin.topics.configure(topic, { config: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
 await untilRemote(topic);
 
 async function kafka(groupId: string, options = {}): Promise<number[]> {

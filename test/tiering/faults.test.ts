@@ -221,7 +221,7 @@ test('the backup does not resume in an emptied store until the lost records have
   await fleet.broker(1).start();
   await assert.rejects(admin.backup.resume(), /lacks the only copy.*remote\.log\.delete\.on\.disable=true/);
   await admin.topics.configure(topic, {
-    set: { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' },
+    config: { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' },
   });
   await waitFor('the backup', () => admin.backup.resume(), patiently);
   assert.deepEqual(await valuesOf(fleet.client, topic), values.slice(await startOf(fleet.client)));

@@ -26,7 +26,7 @@ test('an existing topic is tiered, and reads the same by offset and by time', as
   await using producer = client.producer();
   for (const timestampMs of times) await producer.send({ topic, value: values[0], timestamp: timestampMs });
   const before = await readAll(client, topic);
-  await client.admin.topics.configure(topic, { set: tiered });
+  await client.admin.topics.configure(topic, { config: tiered });
   await untilOffloaded(client);
   for (const timestampMs of times.filter((_, i) => i % 7 === 0).reverse()) {
     const [{ offset }] = await client.admin.listOffsets(topic, new Date(timestampMs));
@@ -50,13 +50,13 @@ test('retention and DeleteRecords apply to the whole log, and only deleted recor
   await client.admin.deleteRecords([{ topic, partition: 0, beforeOffset: 13 }]);
   assert.deepEqual(await valuesOf(client, topic), values.slice(13));
 
-  await client.admin.topics.configure(topic, { set: { 'retention.bytes': '40000' } });
+  await client.admin.topics.configure(topic, { config: { 'retention.bytes': '40000' } });
   await waitFor('the objects to expire', () => offsetsOfObject(remoteObjects(store.path)[0])[0] > 40, patiently);
   const start = await startOf(client);
   assert.ok(start <= 55, `the log starts at ${start}`);
   assert.deepEqual(await valuesOf(client, topic), values.slice(start));
 
-  await client.admin.topics.configure(topic, { set: { 'retention.ms': '1' } });
+  await client.admin.topics.configure(topic, { config: { 'retention.ms': '1' } });
   await waitFor(
     'an empty log',
     async () => (await startOf(client)) === 100 && remoteObjects(store.path).length === 0,
@@ -81,12 +81,12 @@ test('turning it off needs consent, and then deletes only what has left the disk
   await write(client, topic, values);
   await untilOffloaded(client);
   const off = { 'remote.storage.enable': 'false' };
-  for (const change of [{ set: off }, { remove: ['remote.storage.enable'] }])
+  for (const change of [{ config: off }, { remove: ['remote.storage.enable'] }])
     await assert.rejects(
       client.admin.topics.configure(topic, change),
       /deletes the records that are only in the store/,
     );
-  await client.admin.topics.configure(topic, { set: { ...off, 'remote.log.delete.on.disable': 'true' } });
+  await client.admin.topics.configure(topic, { config: { ...off, 'remote.log.delete.on.disable': 'true' } });
   await waitFor('the deletion', async () => (await startOf(client)) > 80, patiently);
   assert.deepEqual((await valuesOf(client, topic)).slice(-5), values.slice(-5));
 });
@@ -147,7 +147,7 @@ for (const limit of [{ 'local.retention.ms': '1' }, { 'local.retention.bytes': '
     await using producer = client.producer();
     for (const value of large) await producer.send({ topic, value });
     await client.admin.backup.sync();
-    await client.admin.topics.configure(topic, { set: { 'remote.storage.enable': 'true', ...limit } });
+    await client.admin.topics.configure(topic, { config: { 'remote.storage.enable': 'true', ...limit } });
     await untilOffloaded(client);
     assert.deepEqual(await valuesOf(client, topic), large);
   });

@@ -300,7 +300,7 @@ test('a failing copy is a condition, retention still applies, and deleting the t
     },
     patiently,
   );
-  await client.admin.topics.configure(topic, { set: { 'retention.bytes': '60000' } });
+  await client.admin.topics.configure(topic, { config: { 'retention.bytes': '60000' } });
   await waitFor('retention', async () => (await startOf(client)) > 30, patiently);
   await client.admin.topics.delete(topic);
   await until('the cancellation', ({ state }) => state === 'inactive');

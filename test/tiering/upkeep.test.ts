@@ -87,7 +87,7 @@ test('a burst that exceeds the disk moves to the store early, unless the topic k
     (await Array.fromAsync(fleet.client.consumer({ topic, from: 'earliest', until: 'end' }), () => 1)).length,
     208,
   );
-  await admin.topics.configure(topic, { set: { 'local.retention.ms': '1m' } });
+  await admin.topics.configure(topic, { config: { 'local.retention.ms': '1m' } });
   fleet.clock.advance(hourMs);
   await untilOffloaded(fleet.client);
   fleet.clock.advance(hourMs);

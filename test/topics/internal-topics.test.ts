@@ -38,7 +38,7 @@ test('refuses unsafe settings and operations', async () => {
   await useCoordinators();
   for (const topic of names) {
     for (const [name, value] of Object.entries({ ...unsafe, 'schema.enforce': 'true' })) {
-      await assert.rejects(admin.topics.configure(topic, { set: { [name]: value } }), refused);
+      await assert.rejects(admin.topics.configure(topic, { config: { [name]: value } }), refused);
     }
     await assert.rejects(admin.topics.configure(topic, { remove: ['cleanup.policy'] }), refused);
     await assert.rejects(admin.topics.addPartitions(topic, 99), refused);
@@ -51,10 +51,10 @@ test('refuses unsafe settings and operations', async () => {
 
 test('accepts the other settings, and does not inherit unsafe defaults', async () => {
   await useCoordinators();
-  await admin.clusterConfig.alter({ set: { ...unsafe, 'message.timestamp.type': 'LogAppendTime' } });
+  await admin.clusterConfig.alter({ config: { ...unsafe, 'message.timestamp.type': 'LogAppendTime' } });
   const set = { 'retention.ms': '1', 'retention.bytes': '1', 'segment.bytes': '4096', 'cleanup.policy': 'compact' };
   for (const topic of names) {
-    await admin.topics.configure(topic, { set, remove: ['flush.policy'] });
+    await admin.topics.configure(topic, { config: set, remove: ['flush.policy'] });
     for (const { name, value } of (await admin.topics.describe(topic)).config)
       assert.notEqual(value, unsafe[name], name);
   }

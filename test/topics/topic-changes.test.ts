@@ -50,7 +50,7 @@ describe('topic changes', () => {
     };
     await admin.topics.create('shorter', { partitions: 1 });
     assert.deepEqual(await send(20_000), []);
-    await admin.topics.configure('shorter', { set: { 'max.message.bytes': '10000' } });
+    await admin.topics.configure('shorter', { config: { 'max.message.bytes': '10000' } });
     assert.deepEqual(await send(20_000), [50]);
     assert.ok(refusals.includes('RECORD_TOO_LARGE'), 'nobody has told it');
     const hasHeard = async (): Promise<boolean> => {
@@ -64,7 +64,7 @@ describe('topic changes', () => {
 
   test("a producer's batches stay within the cluster's default size limit", async () => {
     const { admin } = fleet.client;
-    await admin.clusterConfig.alter({ set: { 'max.message.bytes': '100000' } });
+    await admin.clusterConfig.alter({ config: { 'max.message.bytes': '100000' } });
     await admin.topics.create('short', { partitions: 1 });
     await using producer = fleet.client.producer();
     await producer.sendBatch(Array.from({ length: 300 }, () => ({ topic: 'short', value: new Uint8Array(1000) })));
@@ -76,7 +76,7 @@ describe('topic changes', () => {
     const { clusterConfig } = fleet.client.admin;
     const seen = await clusterConfig.describe();
     const alter = (value: string, expectedVersion: bigint) =>
-      clusterConfig.alter({ set: { 'segment.ms': value } }, { expectedVersion });
+      clusterConfig.alter({ config: { 'segment.ms': value }, expectedVersion });
     const { config, metadataVersion } = await alter('70000', seen.metadataVersion);
     assert.equal(config.find(({ name }) => name === 'segment.ms')?.value, '70000');
     await assert.rejects(alter('80000', seen.metadataVersion), { code: 'STALE_EPOCH', retriable: false });

@@ -13,7 +13,7 @@ export {
 } from '@fleetmq/shared';
 export type { HistoryCursor } from '@fleetmq/shared/internal';
 export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions, LockoutOptions } from './admin/acls.ts';
-export { Admin, type AdminTopics } from './admin/admin.ts';
+export { Admin } from './admin/admin.ts';
 export type { Backup } from './admin/backup.ts';
 export type {
   BackupProblem,
@@ -89,12 +89,13 @@ export type {
   TopicSchema,
 } from './admin/schemas.ts';
 export type { InvitationStatus, ServerInvitation, ServerListing, ServerStatus, Servers } from './admin/servers.ts';
+export type { Topics } from './admin/topics.ts';
 export type { ListTransactionsOptions, Transactions } from './admin/transactions.ts';
 export type {
   AddControllerOptions,
   ClusterDescription,
   ClusterMetadata,
-  ConfigChanges,
+  ConfigureTopicOptions,
   ControllerAddress,
   CreateTopicOptions,
   DrainedBroker,

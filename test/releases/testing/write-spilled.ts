@@ -43,7 +43,7 @@ export async function writeSpilled(startFleet) {
 
 /** Keeps the fixture small. */
 async function compactState({ admin }) {
-  await admin.topics.configure(stateTopic, { set: { 'max.compaction.lag.ms': 1 } });
+  await admin.topics.configure(stateTopic, { config: { 'max.compaction.lag.ms': 1 } });
   await waitFor('the compaction of the state', async () => {
     const partitions = await admin.listOffsets(stateTopic, 'latest', { sizes: true });
     return partitions.every(({ sizeBytes }) => sizeBytes < 200_000);

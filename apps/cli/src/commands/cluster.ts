@@ -39,9 +39,9 @@ export async function alterConfig(terminal: Terminal, options: AlterOptions): Pr
   const changes = changesIn(options);
   const { config } = await withClient(terminal, options, async ({ admin }) => {
     await confirmRemoteLoss(terminal, options, admin, async () =>
-      inheritedChanges(admin, (await admin.clusterConfig.alter(changes, { validateOnly: true })).config),
+      inheritedChanges(admin, (await admin.clusterConfig.alter({ ...changes, validateOnly: true })).config),
     );
-    return admin.clusterConfig.alter(changes, { validateOnly: options.dryRun ?? false });
+    return admin.clusterConfig.alter({ ...changes, validateOnly: options.dryRun ?? false });
   });
   await printConfig(terminal, options.output, config);
   await sayIfDryRun(terminal, options);

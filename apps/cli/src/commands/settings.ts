@@ -1,5 +1,5 @@
 /** What the `topic` and `cluster` commands share about topic settings: their table, and the options that change them. */
-import type { ConfigChanges } from '@fleetmq/client';
+import type { ConfigureTopicOptions } from '@fleetmq/client';
 import { type ConfigEntry, ConfigEntrySchema } from '@fleetmq/gen/common/metadata';
 import type { Pair } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
@@ -30,9 +30,9 @@ export interface AlterOptions extends CommonOptions {
   readonly yes?: boolean;
 }
 
-export function changesIn({ config = [], remove = [] }: AlterOptions): ConfigChanges {
+export function changesIn({ config = [], remove = [] }: AlterOptions): ConfigureTopicOptions {
   if (config.length + remove.length === 0) throw new UsageError('nothing to change: give --config or --remove');
   const both = config.find(([name]) => remove.includes(name));
   if (both !== undefined) throw new UsageError(`${both[0]} is both set and removed`);
-  return { set: Object.fromEntries(config), remove };
+  return { config: Object.fromEntries(config), remove };
 }

@@ -7,7 +7,10 @@ const described = (name) => ({ topic: { name, partitions: [{ partition: 0, leade
 
 test('a refused lookup leaves out only its own details', async () => {
   const refuse = () => Promise.reject(new DomainError('UNAUTHORIZED', 'denied'));
-  const admin = { describeTopic: async (name) => (name === 'a' ? refuse() : described(name)), listOffsets: refuse };
+  const admin = {
+    topics: { describe: async (name) => (name === 'a' ? refuse() : described(name)) },
+    listOffsets: refuse,
+  };
   const { byName, problem } = await readTopicDetails(admin, [{ name: 'a' }, { name: 'b' }], { timeout: 30_000 });
   assert.deepEqual(Object.fromEntries(byName), { b: { kind: 'topic' } });
   assert.equal(problem, 'denied');
@@ -16,11 +19,11 @@ test('a refused lookup leaves out only its own details', async () => {
 test('no lookup starts after 10 s, unless --timeout allows it', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
-  async function describeTopic(name) {
+  async function describe(name) {
     nowMs += 1_000;
     return described(name);
   }
-  const admin = { describeTopic, listOffsets: async (refs) => refs.map((ref) => ({ ...ref, offset: 0 })) };
+  const admin = { topics: { describe }, listOffsets: async (refs) => refs.map((ref) => ({ ...ref, offset: 0 })) };
   const topics = Array.from({ length: 20 }, (_, index) => ({ name: `t${index}` }));
   const limited = await readTopicDetails(admin, topics, { timeout: 30_000 });
   assert.equal(limited.byName.size, 10);

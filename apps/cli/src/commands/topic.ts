@@ -140,9 +140,9 @@ export async function alterTopic(terminal: Terminal, name: string, options: Alte
   const entries = await withClient(terminal, options, async ({ admin }) => {
     await confirmRemoteLoss(terminal, options, admin, async () => {
       const { topic, config: before } = await admin.topics.describe(name);
-      return [{ topic, before, after: await admin.topics.configure(name, changes, { validateOnly: true }) }];
+      return [{ topic, before, after: await admin.topics.configure(name, { ...changes, validateOnly: true }) }];
     });
-    return admin.topics.configure(name, changes, { validateOnly: options.dryRun ?? false });
+    return admin.topics.configure(name, { ...changes, validateOnly: options.dryRun ?? false });
   });
   await printConfig(terminal, options.output, entries);
   await sayIfDryRun(terminal, options);

@@ -141,7 +141,7 @@ async function updateSettings(running: RunningImport, stored: Finished['stored']
     const extents = partitions.flatMap(({ name }) => stored.get(name) ?? []);
     const raised = raisedRetention(new Map([...current, ...Object.entries(changed)]), inKafka, extents);
     const set = { ...changed, ...raised };
-    if (Object.keys(set).length > 0) await target.admin.topics.configure(name, { set }, target.bounds);
+    if (Object.keys(set).length > 0) await target.admin.topics.configure(name, { config: set, ...target.bounds });
     running.topics.set(name, { plan: { ...plan, config: { ...plan.config, ...set } }, partitions });
     return [
       ...Object.entries(changed).map(

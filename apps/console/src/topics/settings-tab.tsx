@@ -106,7 +106,7 @@ function SettingDialog({
   const { admin } = useClient();
   const save = async (values: FormValues) => {
     const text = values.text('value').trim();
-    await admin.topics.configure(topic, text === '' ? { remove: [name] } : { set: { [name]: text } });
+    await admin.topics.configure(topic, text === '' ? { remove: [name] } : { config: { [name]: text } });
     return text === '' ? `Topic ${topic} now inherits ${name}.` : `Set ${name} to ${text}.`;
   };
   return (

@@ -4,8 +4,8 @@
  */
 
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
-import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
+import { MetadataService } from '@fleetmq/gen/client/metadata';
+import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkBounds } from '../options/call-bounds.ts';
@@ -29,6 +29,7 @@ import { adminPart } from './on-demand.ts';
 import type { Queues } from './queues.ts';
 import type { Quotas } from './quotas.ts';
 import type { Reassignments } from './reassignments.ts';
+import type { Records } from './records.ts';
 import type { PartitionRepair, RepairOptions } from './repair.ts';
 import type { Schemas } from './schemas.ts';
 import type { Servers } from './servers.ts';
@@ -38,33 +39,13 @@ import type {
   AddControllerOptions,
   ClusterDescription,
   ClusterMetadata,
-  ConfigChanges,
   ControllerAddress,
-  CreateTopicOptions,
   DrainedBroker,
   DrainOptions,
   ListOffsetsOptions,
-  ListTopicsOptions,
   OffsetListing,
-  TopicDescription,
 } from './types.ts';
 import type { Users } from './users.ts';
-
-/** `admin.topics`, which has the topic methods of `Admin` under the names that `admin.queues` uses. */
-export interface AdminTopics {
-  /** Creates a topic. The same as `admin.createTopic`. */
-  readonly create: Admin['createTopic'];
-  /** Deletes a topic and its records. The same as `admin.deleteTopic`. */
-  readonly delete: Admin['deleteTopic'];
-  /** Sets or removes settings, as in `{ set: { 'retention.ms': '86400000' } }`. The same as `admin.alterTopicConfig`. */
-  readonly configure: Admin['alterTopicConfig'];
-  /** Lists the topics, including queues. The same as `admin.listTopics`. */
-  readonly list: Admin['listTopics'];
-  /** Returns a topic's partitions, settings and failed replicas. The same as `admin.describeTopic`. */
-  readonly describe: Admin['describeTopic'];
-  /** Grows a topic, which changes the partition of most keys. The same as `admin.addPartitions`. */
-  readonly addPartitions: Admin['addPartitions'];
-}
 
 /**
  * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument,
@@ -73,17 +54,10 @@ export interface AdminTopics {
  */
 export class Admin {
   readonly #deps: AdminDeps;
-  readonly #topics: Topics;
+  readonly #records: Records;
   readonly #nodes: Nodes;
   /** Creates, lists, describes, configures and deletes topics. */
-  readonly topics: AdminTopics = {
-    create: (...args) => this.createTopic(...args),
-    delete: (...args) => this.deleteTopic(...args),
-    configure: (...args) => this.alterTopicConfig(...args),
-    list: (...args) => this.listTopics(...args),
-    describe: (...args) => this.describeTopic(...args),
-    addPartitions: (...args) => this.addPartitions(...args),
-  };
+  declare readonly topics: Topics;
   /** Moves replicas between brokers. */
   declare readonly reassignments: Reassignments;
   /** Elects partition leaders. */
@@ -114,74 +88,12 @@ export class Admin {
   declare readonly servers: Servers;
 
   constructor(deps: AdminDeps) {
-    const { topics, nodes, ...sections } = (deps.parts.loaded(adminPart)?.createSections ?? deferredSections)(
-      deps,
-      this,
-    );
+    const { records, nodes, ...sections } = (deps.parts.loaded(adminPart)?.createSections ?? deferredSections)(deps);
     this.#deps = deps;
-    this.#topics = topics;
+    this.#records = records;
     this.#nodes = nodes;
     // Naming each section here would add to a browser's first download.
     Object.assign(this, sections satisfies Pick<Admin, keyof typeof sections>);
-  }
-
-  /**
-   * Creates a topic, which this client can use as soon as the call resolves.
-   *
-   * @throws TOPIC_ALREADY_EXISTS, INVALID_CONFIG or INVALID_REPLICATION_FACTOR.
-   * @example
-   * await client.admin.createTopic('orders', { partitions: 6, config: { 'retention.ms': '86400000' } });
-   */
-  createTopic(name: string, options: CreateTopicOptions = {}): Promise<TopicMetadata> {
-    return this.#topics.createTopic(name, options);
-  }
-
-  /**
-   * Deletes a topic and its records. A retry never deletes a newer topic of the same name.
-   *
-   * @throws TOPIC_NOT_FOUND.
-   */
-  deleteTopic(name: string, options: CallBounds = {}): Promise<void> {
-    return this.#topics.deleteTopic(name, options);
-  }
-
-  /**
-   * Returns a topic's partitions, settings and failed replicas. The read is linearizable.
-   *
-   * @throws TOPIC_NOT_FOUND.
-   */
-  describeTopic(name: string, options: CallBounds = {}): Promise<TopicDescription> {
-    return this.#topics.describeTopic(name, options);
-  }
-
-  /**
-   * Sets or removes individual settings of a topic, and returns all its settings. With `validateOnly`, nothing changes.
-   * Kafka: `incrementalAlterConfigs`.
-   *
-   * @see docs/reference/topic-settings.md
-   * @throws INVALID_CONFIG or TOPIC_NOT_FOUND.
-   */
-  alterTopicConfig(
-    name: string,
-    changes: ConfigChanges,
-    options: CallBounds & { readonly validateOnly?: boolean } = {},
-  ): Promise<readonly ConfigEntry[]> {
-    return this.#topics.alterTopicConfig(name, changes, options);
-  }
-
-  /**
-   * Grows a topic to `total` partitions, which changes the partition of most keys. With `validateOnly`, nothing
-   * changes. A compacted topic that has records needs `force`, and every writer must then keep the existing keys in their
-   * partitions. Kafka: `createPartitions`.
-   *
-   * @throws INVALID_REQUEST unless `total` exceeds the current count, or for such a compacted topic; TOPIC_NOT_FOUND.
-   */
-  addPartitions(
-    name: string,
-    total: number,
-    options: CallBounds & { readonly validateOnly?: boolean; readonly force?: boolean } = {},
-  ): Promise<TopicMetadata> {
-    return this.#topics.addPartitions(name, total, options);
   }
 
   /** Returns the controllers, the brokers and the cluster's health. The read is linearizable. */
@@ -276,11 +188,6 @@ export class Admin {
     return response;
   }
 
-  /** Returns all topics, ordered by name. */
-  listTopics(options: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
-    return this.#topics.listTopics(options);
-  }
-
   /** Returns every registered broker, including fenced ones. */
   brokers(options: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
     return this.#nodes.brokers(options);
@@ -298,7 +205,7 @@ export class Admin {
     position: Position,
     options: ListOffsetsOptions = {},
   ): Promise<readonly PartitionListing[]> {
-    return this.#topics.listOffsets(target, position, options);
+    return this.#records.listOffsets(target, position, options);
   }
 
   /**
@@ -310,7 +217,7 @@ export class Admin {
     requests: readonly (PartitionRef & { readonly beforeOffset: number })[],
     options: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
-    return this.#topics.deleteRecords(requests, options);
+    return this.#records.deleteRecords(requests, options);
   }
 
   /**
@@ -358,7 +265,7 @@ export class Admin {
    */
   erase(topic: string, options: EraseSelectedOptions): Promise<EraseResult>;
   erase(topic: string, options: EraseOptions | EraseSelectedOptions): Promise<unknown> {
-    return this.#topics.erase(topic, options);
+    return this.#records.erase(topic, options);
   }
 
   /**
@@ -367,7 +274,7 @@ export class Admin {
    * @see docs/using/erasing.md#when-the-data-is-gone
    */
   erasureStatus(topic: string, options?: CallBounds & { readonly erasedAtMs?: number }): Promise<ErasureStatus> {
-    return this.#topics.erasureStatus(topic, options);
+    return this.#records.erasureStatus(topic, options);
   }
 
   /**
@@ -380,7 +287,7 @@ export class Admin {
    * for (const { startOffset, endOffset, outcome } of ranges) console.log(startOffset, endOffset, outcome);
    */
   repairPartition(target: PartitionRef, options: RepairOptions = {}): Promise<PartitionRepair> {
-    return this.#topics.repairPartition(target, options);
+    return this.#records.repairPartition(target, options);
   }
 
   /**

@@ -1,11 +1,12 @@
 /**
  * Validation rules for the arguments of admin calls. The client checks types, and the cluster checks limits and state.
  */
+import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument } from '../options/call-bounds.ts';
 import { checkOptions, is, type Rules } from '../options/check-options.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
-import type { ConfigChanges, CreateTopicOptions } from './types.ts';
+import type { ConfigureTopicOptions, CreateTopicOptions } from './types.ts';
 
 const uint32Max = 2 ** 32 - 1;
 
@@ -26,6 +27,12 @@ export const createTopicRules: Rules<Omit<CreateTopicOptions, keyof CallBounds>>
   ifNotExists: is.boolean,
 };
 
+export const configureRules: Rules<Omit<ConfigureTopicOptions, keyof CallBounds>> = {
+  config: objectRule,
+  remove: is.listOf(is.string),
+  validateOnly: is.boolean,
+};
+
 const settingRule = is.rule(
   'a string',
   (value) => is.string.accepts(value) || Number.isFinite(value) || ['boolean', 'bigint'].includes(typeof value),
@@ -38,12 +45,24 @@ export function toSettings(settings: Readonly<Record<string, string>> = {}): Rec
   return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
 }
 
-export function checkChanges(call: string, changes: ConfigChanges): { set: Record<string, string>; remove: string[] } {
-  const rules = { set: objectRule, remove: is.listOf(is.string) };
-  const settings = Object.keys(Object(changes)).filter((key) => key.includes('.'));
-  const hints = Object.fromEntries(settings.map((name) => [name, 'put settings in { set }']));
-  const { set, remove = [] } = checkOptions(call, changes, rules, { code: 'INVALID_REQUEST', hints });
-  return { set: toSettings(set), remove: [...remove] };
+/** Returns the advice for settings that are given outside `config`. */
+export function settingHints(options: unknown): Record<string, string> {
+  const misplaced = Object.keys(Object(options)).filter((key) => key === 'set' || key.includes('.'));
+  return Object.fromEntries(misplaced.map((key) => [key, 'put settings in { config }']));
+}
+
+/** If a `validateOnly` in a further argument were ignored, the call would make the change. */
+export function refuseExtra(call: string, extra: unknown): void {
+  if (extra !== undefined)
+    throw new DomainError('INVALID_REQUEST', `${call} takes the settings and all other options in one object`);
+}
+
+export function toWireChanges({ config, remove = [], validateOnly = false }: ConfigureTopicOptions): {
+  set: Record<string, string>;
+  remove: string[];
+  validateOnly: boolean;
+} {
+  return { set: toSettings(config), remove: [...remove], validateOnly };
 }
 
 /** Keeps only the fields that name each partition, so that records and results can be passed as partitions. */

@@ -4,13 +4,11 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
-import { checkChanges } from './arguments.ts';
+import { configureRules, refuseExtra, settingHints, toWireChanges } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
-import type { ConfigChanges } from './types.ts';
+import type { ConfigureTopicOptions } from './types.ts';
 
-export interface AlterClusterConfigOptions extends CallBounds {
-  /** Checks the changes without making them. Default false. */
-  readonly validateOnly?: boolean;
+export interface AlterClusterConfigOptions extends ConfigureTopicOptions {
   /** The `metadataVersion` from `describe`. The call fails if the settings have changed since. Default: no check. */
   readonly expectedVersion?: bigint;
 }
@@ -46,18 +44,13 @@ export class ClusterConfig {
    * @throws STALE_EPOCH if the settings have changed since `expectedVersion`, possibly by an attempt of this call whose
    * response was lost.
    */
-  async alter(changes: ConfigChanges, given: AlterClusterConfigOptions = {}): Promise<ClusterConfigDescription> {
-    const options = checkCall('clusterConfig.alter()', given, {
-      validateOnly: is.boolean,
-      expectedVersion: versionRule,
-    });
-    const { validateOnly = false, expectedVersion = 0n } = options;
-    const request = {
-      clientId: this.#calls.clientId,
-      ...checkChanges('clusterConfig.alter()', changes),
-      validateOnly,
-      expectedVersion,
-    };
+  alter(options: AlterClusterConfigOptions): Promise<ClusterConfigDescription>;
+  async alter(given: AlterClusterConfigOptions, extra?: unknown): Promise<ClusterConfigDescription> {
+    refuseExtra('clusterConfig.alter()', extra);
+    const rules = { ...configureRules, expectedVersion: versionRule };
+    const options = checkCall('clusterConfig.alter()', given, rules, { hints: settingHints(given) });
+    const { expectedVersion = 0n } = options;
+    const request = { clientId: this.#calls.clientId, ...toWireChanges(options), expectedVersion };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.alterClusterConfig, request, call), 'settings of the cluster'),
     );

@@ -2,7 +2,7 @@
 
 import type { AdminDeps } from './calls.ts';
 import { adminPart } from './on-demand.ts';
-import type { Sections, TopicAdmin } from './sections.ts';
+import type { Sections } from './sections.ts';
 
 /** A synchronous member cannot be deferred, so it has no kind, and the table would not compile. */
 type KindOf<Member> = Member extends (...args: never) => Promise<unknown>
@@ -12,13 +12,8 @@ type KindOf<Member> = Member extends (...args: never) => Promise<unknown>
     : never;
 
 const methods: { readonly [Name in keyof Sections]: { [Key in keyof Sections[Name]]: KindOf<Sections[Name][Key]> } } = {
-  topics: {
-    createTopic: 'call',
-    deleteTopic: 'call',
-    describeTopic: 'call',
-    alterTopicConfig: 'call',
-    addPartitions: 'call',
-    listTopics: 'call',
+  topics: { create: 'call', delete: 'call', describe: 'call', configure: 'call', addPartitions: 'call', list: 'call' },
+  records: {
     listOffsets: 'call',
     deleteRecords: 'call',
     erase: 'call',
@@ -85,12 +80,12 @@ const methods: { readonly [Name in keyof Sections]: { [Key in keyof Sections[Nam
   },
 };
 
-export function deferredSections(deps: AdminDeps, admin: TopicAdmin): Sections {
+export function deferredSections(deps: AdminDeps): Sections {
   let sections: Sections | undefined;
   const defer = (section: string, method: string, kind: string): unknown => {
     const call = (...args: unknown[]): Promise<unknown> =>
       deps.parts.call(adminPart, args, ({ createSections }, given) => {
-        sections ??= createSections(deps, admin);
+        sections ??= createSections(deps);
         return Reflect.get(sections, section)[method](...given);
       });
     if (kind === 'call') return call;

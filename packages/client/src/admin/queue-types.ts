@@ -3,17 +3,14 @@ import type { RecordHeader } from '@fleetmq/record';
 import type { DomainError, Offset } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import type { QueueFeatures, QueueFeaturesInUse, QueueSettings } from './queue-options.ts';
-import type { CreateTopicOptions } from './types.ts';
+import type { ConfigureTopicOptions, CreateTopicOptions } from './types.ts';
 
 export type { RateLimit } from './queue-option-types.ts';
 export type { QueueSettings } from './queue-options.ts';
 
 export interface CreateQueueOptions extends QueueSettings, QueueFeatures, CreateTopicOptions {}
 
-export interface ConfigureQueueOptions extends QueueSettings, QueueFeatures, CallBounds {
-  /** Other topic settings, such as `{ 'max.message.bytes': '2097152' }`. */
-  readonly config?: Readonly<Record<string, string>>;
-}
+export interface ConfigureQueueOptions extends QueueSettings, QueueFeatures, ConfigureTopicOptions {}
 
 /** A queue's settings, and the number of its unfinished jobs in each state. */
 export interface QueueDescription {

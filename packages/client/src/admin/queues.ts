@@ -4,15 +4,14 @@
  * brokers.
  */
 import { type DrainQueueResponse, QueueService } from '@fleetmq/gen/client/queue';
-import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
+import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError, type ErrorName, isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
-import type { PartitionListing, PartitionRef } from '../rpc/offsets.ts';
-import { createTopicRules } from './arguments.ts';
+import { configureRules, createTopicRules, refuseExtra, settingHints } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 import { readJobPage } from './job-pages.ts';
 import { type QueueCall, queueCalls } from './queue-calls.ts';
@@ -42,19 +41,11 @@ import {
   wholeRule,
   wireStates,
 } from './queue-wire.ts';
-import type { ConfigChanges, CreateTopicOptions, ListOffsetsOptions, TopicDescription } from './types.ts';
+import type { Records } from './records.ts';
+import type { Topics } from './topics.ts';
+import type { TopicDescription } from './types.ts';
 
-/** The calls of `Admin` on which queues are built. */
-interface TopicCalls {
-  createTopic(name: string, options: CreateTopicOptions): Promise<TopicMetadata>;
-  describeTopic(name: string, bounds: CallBounds): Promise<TopicDescription>;
-  alterTopicConfig(name: string, changes: ConfigChanges, bounds: CallBounds): Promise<unknown>;
-  deleteTopic(name: string, bounds: CallBounds): Promise<void>;
-  listOffsets(name: string, position: 'latest', options: ListOffsetsOptions): Promise<readonly PartitionListing[]>;
-  deleteRecords(requests: readonly (PartitionRef & { beforeOffset: number })[], bounds: CallBounds): Promise<unknown>;
-}
-
-const hints = {
+const optionHints = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',
   jitter: 'it is an option of queue.work()',
@@ -83,12 +74,14 @@ const listedTimeoutMs = 5_000;
 export class Queues {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;
-  readonly #topics: TopicCalls;
+  readonly #topics: Topics;
+  readonly #records: Records;
 
-  constructor(calls: AdminCalls, metadata: Metadata, topics: TopicCalls) {
+  constructor(calls: AdminCalls, metadata: Metadata, topics: Topics, records: Records) {
     this.#calls = calls;
     this.#metadata = metadata;
     this.#topics = topics;
+    this.#records = records;
   }
 
   /**
@@ -101,6 +94,7 @@ export class Queues {
    * await client.admin.queues.create('emails', { attempts: 5, ifNotExists: true });
    */
   async create(name: string, given: CreateQueueOptions = {}): Promise<TopicMetadata> {
+    const hints = { ...optionHints, ...settingHints(given) };
     const options = checkCall('queues.create()', given, { ...createTopicRules, ...settingRules }, { hints });
     // A new queue has no limit to remove.
     const settings = configOf(pick(options, (value) => value !== false));
@@ -110,7 +104,7 @@ export class Queues {
     const bounds = this.#calls.bounds(options);
     let topic: TopicMetadata;
     try {
-      topic = await this.#topics.createTopic(name, { ...topicOptions, config, ifNotExists: false });
+      topic = await this.#topics.create(name, { ...topicOptions, config, ifNotExists: false });
     } catch (error) {
       if (!hasCode(error, 'TOPIC_ALREADY_EXISTS') || options.ifNotExists !== true) throw error;
       ({ topic } = await this.#topicOf(name, bounds, 'TOPIC_ALREADY_EXISTS'));
@@ -120,21 +114,25 @@ export class Queues {
   }
 
   /**
-   * Changes the given settings of a queue, and leaves the others as they are. If you change `priorityLevels` or
-   * `order`, the jobs that the coordinator has already read keep their priority and their position.
+   * Changes the given settings of a queue, leaves the others as they are, and returns all of them. If you change
+   * `priorityLevels` or `order`, the jobs that the coordinator has already read keep their priority and their position.
    *
    * @throws INVALID_CONFIG for an invalid value or a topic that is not a queue; TOPIC_NOT_FOUND.
    */
-  async configure(name: string, settings: ConfigureQueueOptions): Promise<void> {
-    const options = checkCall('queues.configure()', settings, settingRules, { hints });
-    const set = configOf(options);
-    if (Object.keys(set).length === 0) {
-      const expected = Object.keys(settingRules).join(', ');
+  configure(name: string, options: ConfigureQueueOptions): Promise<readonly ConfigEntry[]>;
+  async configure(name: string, given: ConfigureQueueOptions, extra?: unknown): Promise<readonly ConfigEntry[]> {
+    refuseExtra('queues.configure()', extra);
+    const hints = { ...optionHints, ...settingHints(given) };
+    const options = checkCall('queues.configure()', given, { ...settingRules, ...configureRules }, { hints });
+    const { remove = [], validateOnly = false } = options;
+    const config = configOf(options);
+    if (Object.keys(config).length + remove.length === 0) {
+      const expected = [...Object.keys(settingRules), 'remove'].join(', ');
       throw new DomainError('INVALID_REQUEST', `queues.configure() was given no setting, expected one of ${expected}`);
     }
     const bounds = this.#calls.bounds(options);
     await this.#topicOf(name, bounds);
-    await this.#topics.alterTopicConfig(name, { set }, bounds);
+    return await this.#topics.configure(name, { ...bounds, config, remove, validateOnly });
   }
 
   /** Stops leasing jobs to workers. Running jobs finish, and jobs can still be added. */
@@ -161,7 +159,7 @@ export class Queues {
   async delete(name: string, options: CallBounds = {}): Promise<void> {
     const bounds = checkBounds('queues.delete()', options);
     await this.#topicOf(name, bounds);
-    await this.#topics.deleteTopic(name, bounds);
+    await this.#topics.delete(name, bounds);
   }
 
   /**
@@ -174,8 +172,8 @@ export class Queues {
   async purge(name: string, options: CallBounds = {}): Promise<void> {
     const bounds = checkBounds('queues.purge()', options);
     await this.#topicOf(name, bounds);
-    const ends = await this.#topics.listOffsets(name, 'latest', { ...bounds, isolation: 'uncommitted' });
-    await this.#topics.deleteRecords(
+    const ends = await this.#records.listOffsets(name, 'latest', { ...bounds, isolation: 'uncommitted' });
+    await this.#records.deleteRecords(
       ends.map(({ topic, partition, offset }) => ({ topic, partition, beforeOffset: offset })),
       bounds,
     );
@@ -380,7 +378,7 @@ export class Queues {
     bounds: CallBounds,
     code: 'INVALID_CONFIG' | 'TOPIC_ALREADY_EXISTS' = 'INVALID_CONFIG',
   ): Promise<TopicDescription> {
-    const described = await this.#topics.describeTopic(name, bounds);
+    const described = await this.#topics.describe(name, bounds);
     if (described.config.some((entry) => entry.name === 'cleanup.policy' && entry.value === 'queue')) return described;
     throw new DomainError(code, `topic ${name} exists, but is not a queue`);
   }

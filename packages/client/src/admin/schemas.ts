@@ -1,5 +1,5 @@
 /** The schemas of topics. Brokers serve the reads too, and only a gateway serves the checks and changes. */
-import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
+import { MetadataService } from '@fleetmq/gen/client/metadata';
 import {
   SchemaFormat,
   type SchemaFinding as WireFinding,
@@ -16,6 +16,7 @@ import type { Metadata } from '../rpc/metadata.ts';
 import { codec, encodeText, isBytes } from '../values/serde.ts';
 import { idRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
+import type { Topics } from './topics.ts';
 
 /** A schema to set or check. */
 export type SchemaSource =
@@ -89,10 +90,6 @@ export interface SetSchemaResult extends SchemaSummary {
   readonly findings: readonly SchemaFinding[];
 }
 
-interface TopicLister {
-  listTopics(options: CallBounds): Promise<readonly TopicSummary[]>;
-}
-
 type VersionOptions = CallBounds & { readonly version?: number | undefined };
 
 /**
@@ -103,12 +100,12 @@ type VersionOptions = CallBounds & { readonly version?: number | undefined };
 export class Schemas {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;
-  readonly #admin: TopicLister;
+  readonly #topics: Topics;
 
-  constructor(calls: AdminCalls, metadata: Metadata, admin: TopicLister) {
+  constructor(calls: AdminCalls, metadata: Metadata, topics: Topics) {
     this.#calls = calls;
     this.#metadata = metadata;
-    this.#admin = admin;
+    this.#topics = topics;
   }
 
   /**
@@ -187,7 +184,7 @@ export class Schemas {
 
   /** Returns the newest version of every topic that has a schema, ordered by topic. */
   async list(given: CallBounds = {}): Promise<readonly SchemaSummary[]> {
-    const topics = await this.#admin.listTopics(checkBounds('schemas.list()', given));
+    const topics = await this.#topics.list(checkBounds('schemas.list()', given));
     return topics.flatMap(({ name, schema }) => (schema === undefined ? [] : toSummary(name, schema)));
   }
 

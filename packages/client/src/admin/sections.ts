@@ -12,16 +12,16 @@ import { Nodes } from './nodes.ts';
 import { Queues } from './queues.ts';
 import { Quotas } from './quotas.ts';
 import { Reassignments } from './reassignments.ts';
+import { Records } from './records.ts';
 import { Schemas } from './schemas.ts';
 import { Servers } from './servers.ts';
 import { Topics } from './topics.ts';
 import { Transactions } from './transactions.ts';
 import { Users } from './users.ts';
 
-export type TopicAdmin = Pick<Topics, keyof Topics>;
-
 export interface Sections {
   readonly topics: Topics;
+  readonly records: Records;
   readonly nodes: Nodes;
   readonly reassignments: Reassignments;
   readonly leaders: Leaders;
@@ -39,10 +39,13 @@ export interface Sections {
   readonly servers: Servers;
 }
 
-export function createSections(deps: AdminDeps, admin: TopicAdmin): Sections {
+export function createSections(deps: AdminDeps): Sections {
   const calls = new AdminCalls(deps);
+  const topics = new Topics(calls, deps.metadata);
+  const records = new Records(calls, deps.metadata);
   return {
-    topics: new Topics(calls, deps.metadata),
+    topics,
+    records,
     nodes: new Nodes(calls, deps.metadata),
     reassignments: new Reassignments(calls),
     leaders: new Leaders(calls),
@@ -50,8 +53,8 @@ export function createSections(deps: AdminDeps, admin: TopicAdmin): Sections {
     features: new Features(calls),
     transactions: new Transactions(calls, deps.metadata),
     groups: new Groups(calls, deps.metadata),
-    queues: new Queues(calls, deps.metadata, admin),
-    schemas: new Schemas(calls, deps.metadata, admin),
+    queues: new Queues(calls, deps.metadata, topics, records),
+    schemas: new Schemas(calls, deps.metadata, topics),
     users: new Users(calls),
     acls: new Acls(calls),
     quotas: new Quotas(calls),

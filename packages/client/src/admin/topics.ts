@@ -1,46 +1,29 @@
-/** Implements the calls of `Admin` for topics and their offsets, which are documented there. */
+/** Manages topics. Only a gateway serves these calls, except for `list`. */
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
-import { isDomainError, type Offset, randomId, toOffset } from '@fleetmq/shared';
+import { isDomainError, randomId } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
-import {
-  deleteRecordsBefore,
-  listOffsets,
-  type PartitionListing,
-  type PartitionRef,
-  type Position,
-} from '../rpc/offsets.ts';
 import type { Run } from '../rpc/or-done.ts';
 import {
-  checkChanges,
-  checkPartitions,
+  configureRules,
   createTopicRules,
   idRule,
-  offsetRule,
-  partitionRefsOf,
+  refuseExtra,
+  settingHints,
   toSettings,
+  toWireChanges,
 } from './arguments.ts';
 import { type AdminCalls, allPages } from './calls.ts';
-import { type EraseOptions, erase } from './erase.ts';
-import type { EraseResult, EraseSelectedOptions } from './erase-selected.ts';
-import { type ErasureStatus, erasureStatus } from './erasure-status.ts';
-import { type PartitionRepair, type RepairOptions, repairPartition, sourceRule } from './repair.ts';
-import type {
-  ConfigChanges,
-  CreateTopicOptions,
-  ListOffsetsOptions,
-  ListTopicsOptions,
-  OffsetListing,
-  TopicDescription,
-} from './types.ts';
+import type { ConfigureTopicOptions, CreateTopicOptions, ListTopicsOptions, TopicDescription } from './types.ts';
 
 const pageSize = 1000;
 
+/** `admin.topics`, which creates, lists, describes, configures and deletes topics. */
 export class Topics {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;
@@ -52,21 +35,33 @@ export class Topics {
     this.#clientId = calls.clientId;
   }
 
-  async createTopic(name: string, given: CreateTopicOptions = {}): Promise<TopicMetadata> {
+  /**
+   * Creates a topic, which this client can use as soon as the call resolves.
+   *
+   * @throws TOPIC_ALREADY_EXISTS, INVALID_CONFIG or INVALID_REPLICATION_FACTOR.
+   * @example
+   * await client.admin.topics.create('orders', { partitions: 6, config: { 'retention.ms': '86400000' } });
+   */
+  async create(name: string, given: CreateTopicOptions = {}): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
-    const options = checkCall('createTopic()', given, createTopicRules);
+    const options = checkCall('topics.create()', given, createTopicRules, { hints: settingHints(given) });
     try {
       return await this.#createTopic(name, options);
     } catch (error) {
       const isThere = isDomainError(error) && error.code === 'TOPIC_ALREADY_EXISTS';
       if (!isThere || options.ifNotExists !== true) throw error;
-      return (await this.describeTopic(name, this.#calls.bounds(options))).topic;
+      return (await this.describe(name, this.#calls.bounds(options))).topic;
     }
   }
 
-  async deleteTopic(name: string, given: CallBounds = {}): Promise<void> {
-    const options = checkBounds('deleteTopic()', given);
-    const { topicId } = (await this.describeTopic(name, options)).topic;
+  /**
+   * Deletes a topic and its records. A retry never deletes a newer topic of the same name.
+   *
+   * @throws TOPIC_NOT_FOUND.
+   */
+  async delete(name: string, given: CallBounds = {}): Promise<void> {
+    const options = checkBounds('topics.delete()', given);
+    const { topicId } = (await this.describe(name, options)).topic;
     const done = await this.#calls.change('TOPIC_NOT_FOUND', options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.deleteTopic, { clientId: this.#clientId, name, topicId }, call),
@@ -76,28 +71,35 @@ export class Topics {
     if (done !== undefined) this.#metadata.noteVersion(done.metadataVersion);
   }
 
-  async describeTopic(name: string, given: CallBounds = {}): Promise<TopicDescription> {
+  /**
+   * Returns a topic's partitions, settings and failed replicas. The read is linearizable.
+   *
+   * @throws TOPIC_NOT_FOUND.
+   */
+  async describe(name: string, given: CallBounds = {}): Promise<TopicDescription> {
     checkArgument('name', name, is.string);
-    const options = checkBounds('describeTopic()', given);
+    const options = checkBounds('topics.describe()', given);
     const response = await this.#calls.idempotent(options, this.#describeTopic(name));
     this.#metadata.noteTopic(name, response.metadataVersion);
     const { topic, config, failedReplicas } = response;
     return { topic: topic as TopicMetadata, config, failedReplicas };
   }
 
-  async alterTopicConfig(
-    name: string,
-    changes: ConfigChanges,
-    given: CallBounds & { readonly validateOnly?: boolean } = {},
-  ): Promise<readonly ConfigEntry[]> {
+  /**
+   * Changes the given settings of a topic, leaves the others as they are, and returns all of them. Kafka:
+   * `incrementalAlterConfigs`.
+   *
+   * @see docs/reference/topic-settings.md
+   * @throws INVALID_CONFIG or TOPIC_NOT_FOUND.
+   * @example
+   * await client.admin.topics.configure('orders', { config: { 'retention.ms': '7d' }, remove: ['segment.ms'] });
+   */
+  configure(name: string, options: ConfigureTopicOptions): Promise<readonly ConfigEntry[]>;
+  async configure(name: string, given: ConfigureTopicOptions, extra?: unknown): Promise<readonly ConfigEntry[]> {
     checkArgument('name', name, is.string);
-    const options = checkCall('alterTopicConfig()', given, { validateOnly: is.boolean });
-    const request = {
-      clientId: this.#clientId,
-      name,
-      ...checkChanges('alterTopicConfig()', changes),
-      validateOnly: options.validateOnly ?? false,
-    };
+    refuseExtra('topics.configure()', extra);
+    const options = checkCall('topics.configure()', given, configureRules, { hints: settingHints(given) });
+    const request = { clientId: this.#clientId, name, ...toWireChanges(options) };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.alterTopicConfig, request, call), `settings of topic ${name}`),
     );
@@ -105,6 +107,13 @@ export class Topics {
     return response.config;
   }
 
+  /**
+   * Grows a topic to `total` partitions, which changes the partition of most keys. With `validateOnly`, nothing
+   * changes. A compacted topic that has records needs `force`, and every writer must then keep the existing keys in their
+   * partitions. Kafka: `createPartitions`.
+   *
+   * @throws INVALID_REQUEST unless `total` exceeds the current count, or for such a compacted topic; TOPIC_NOT_FOUND.
+   */
   async addPartitions(
     name: string,
     total: number,
@@ -112,7 +121,7 @@ export class Topics {
   ): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
     checkArgument('total', total, idRule);
-    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean, force: is.boolean });
+    const options = checkCall('topics.addPartitions()', given, { validateOnly: is.boolean, force: is.boolean });
     const { validateOnly = false, force = false } = options;
     const request = { clientId: this.#clientId, name, totalCount: total, validateOnly, force };
     const describe = this.#describeTopic(name);
@@ -129,8 +138,9 @@ export class Topics {
     return done.topic as TopicMetadata;
   }
 
-  async listTopics(given: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
-    const options = checkCall('listTopics()', given, { prefix: is.string, includeInternal: is.boolean });
+  /** Returns all topics, including queues, ordered by name. */
+  async list(given: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
+    const options = checkCall('topics.list()', given, { prefix: is.string, includeInternal: is.boolean });
     const { prefix = '', includeInternal = false } = options;
     const pages = await allPages((pageToken) => {
       const request = { clientId: this.#clientId, prefix, includeInternal, pageSize, pageToken };
@@ -139,70 +149,6 @@ export class Topics {
       );
     });
     return pages.flatMap(({ topics }) => topics);
-  }
-
-  async listOffsets(
-    target: string | readonly PartitionRef[],
-    position: Position,
-    given: ListOffsetsOptions = {},
-  ): Promise<readonly PartitionListing[]> {
-    const rules = { sizes: is.boolean, isolation: is.oneOf('committed', 'uncommitted') };
-    const { sizes = false, isolation = 'committed', ...options } = checkCall('listOffsets()', given, rules);
-    const bounds = this.#calls.bounds(options);
-    const partitions: readonly PartitionRef[] =
-      typeof target === 'string'
-        ? (await this.#metadata.refresh(target, bounds)).partitions.map(({ partition }) => ({
-            topic: target,
-            partition,
-          }))
-        : partitionRefsOf('listOffsets()', target);
-    const questions = partitions.map((ref) => ({ ...ref, position }));
-    const results = await listOffsets(this.#metadata, this.#clientId, questions, {
-      ...bounds,
-      isolation,
-      countMarkers: sizes,
-    });
-    return results.map(({ offset, sizeBytes, remoteBytes, tieringProblem, markerCount }, index) => {
-      const { topic, partition } = partitions[index] as PartitionRef;
-      return {
-        topic,
-        partition,
-        offset: toOffset(offset),
-        ...(sizes && sizeBytes !== undefined && { sizeBytes: Number(sizeBytes) }),
-        ...(sizes && remoteBytes !== undefined && { remoteBytes: Number(remoteBytes) }),
-        ...(sizes && tieringProblem !== '' && { tieringProblem }),
-        ...(markerCount > 0n && { markerCount: Number(markerCount) }),
-      };
-    });
-  }
-
-  async deleteRecords(
-    requests: readonly (PartitionRef & { readonly beforeOffset: number })[],
-    given: CallBounds = {},
-  ): Promise<readonly OffsetListing[]> {
-    const options = checkBounds('deleteRecords()', given);
-    const checked = checkPartitions('deleteRecords()', requests, { beforeOffset: is.anything });
-    for (const { beforeOffset } of checked) checkArgument('beforeOffset', beforeOffset, offsetRule);
-    const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, checked, this.#calls.bounds(options));
-    return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
-  }
-
-  erase(topic: string, options: EraseOptions | EraseSelectedOptions): Promise<EraseResult | undefined> {
-    return erase(this.#calls, this.#metadata, topic, options);
-  }
-
-  erasureStatus(topic: string, options: CallBounds & { readonly erasedAtMs?: number } = {}): Promise<ErasureStatus> {
-    return erasureStatus(this.#calls, topic, options);
-  }
-
-  async repairPartition(target: PartitionRef, given: RepairOptions = {}): Promise<PartitionRepair> {
-    const rules = { dryRun: is.boolean, unsafeLoseRecords: is.boolean, goneSources: is.listOf(sourceRule) };
-    const options = checkCall('repairPartition()', given, rules);
-    const [checked] = checkPartitions('repairPartition()', [target], {});
-    const { dryRun = false, unsafeLoseRecords = false, goneSources = [] } = options;
-    const repairId = randomId(this.#metadata.ports.random, 8);
-    const request = { clientId: this.#clientId, repairId, dryRun, unsafeLoseRecords, goneSources: [...goneSources] };
-    return repairPartition(this.#metadata, checked as PartitionRef, request, this.#calls.bounds(options));
   }
 
   async #createTopic(name: string, options: CreateTopicOptions): Promise<TopicMetadata> {

@@ -25,11 +25,13 @@ export interface CreateTopicOptions extends CallBounds {
   readonly ifNotExists?: boolean;
 }
 
-export interface ConfigChanges {
-  /** New values, by setting name. */
-  readonly set?: Readonly<Record<string, string>>;
-  /** Settings that revert to their inherited value. */
+export interface ConfigureTopicOptions extends CallBounds {
+  /** New values of topic settings, such as `{ 'retention.ms': '86400000' }`. */
+  readonly config?: Readonly<Record<string, string>>;
+  /** The names of topic settings that revert to their inherited value. */
   readonly remove?: readonly string[];
+  /** Returns the settings as they would be, without changing them. Default false. */
+  readonly validateOnly?: boolean;
 }
 
 export interface TopicDescription {

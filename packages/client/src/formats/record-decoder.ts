@@ -10,7 +10,7 @@ import { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } 
 import type { ExportedRecord } from '../values/record-json.ts';
 import { countOf } from './quantities.ts';
 
-type SchemaReader = Pick<Admin, 'listTopics' | 'schemas'>;
+type SchemaReader = Pick<Admin, 'topics' | 'schemas'>;
 type Decodable = Pick<ExportedRecord, 'topic' | 'partition' | 'offset' | 'valueBytes'>;
 
 /** The shortest time between two refreshes of one topic's schema. */

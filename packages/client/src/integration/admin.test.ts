@@ -45,7 +45,7 @@ async function afterLostResponse(t, method, reads) {
 test('addPartitions succeeds after a lost response only if the topic has the requested count', async (t) => {
   const reads = { describeTopic: () => ({ topic: { name: 'orders', partitions: [{}, {}, {}] } }) };
   const add = async (total, options) =>
-    (await afterLostResponse(t, 'addPartitions', reads)).addPartitions('orders', total, options);
+    (await afterLostResponse(t, 'addPartitions', reads)).topics.addPartitions('orders', total, options);
   assert.equal((await add(3)).partitions.length, 3);
   for (const call of [[2], [20_000], [3, { validateOnly: true }]]) {
     await assert.rejects(add(...call), { code: 'INVALID_REQUEST', message: /refused/ });

@@ -107,8 +107,9 @@ export class LiveChanges {
     const { admin } = this.#client;
     const name = 'min.insync.replicas';
     const set = { [name]: this.#any(['1', '2']) };
-    if (this.#random.next() < 0.3) return admin.clusterConfig.alter({ set }, { timeoutMs });
-    return admin.topics.configure(topicName, this.#any([{ set }, { set }, { remove: [name] }]), { timeoutMs });
+    if (this.#random.next() < 0.3) return admin.clusterConfig.alter({ config: set, timeoutMs });
+    const change = this.#any([{ config: set }, { config: set }, { remove: [name] }]);
+    return admin.topics.configure(topicName, { ...change, timeoutMs });
   }
 
   async #cancelDrain(id: number): Promise<void> {
@@ -126,7 +127,7 @@ export class LiveChanges {
   }
 
   #set(set: Readonly<Record<string, string>>): Promise<unknown> {
-    return this.#client.admin.topics.configure(topicName, { set }, { timeoutMs });
+    return this.#client.admin.topics.configure(topicName, { config: set, timeoutMs });
   }
 
   /** Reassigns the partition to two or more brokers, after cancelling any reassignment in progress. */

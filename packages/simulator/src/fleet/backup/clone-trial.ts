@@ -61,7 +61,7 @@ export class CloneTrial {
     const deletions = [
       () => admin.topics.delete(topicName),
       () => admin.deleteRecords([{ topic: topicName, partition: 0, beforeOffset: original.content.length }]),
-      () => admin.topics.configure(topicName, { set: { 'retention.ms': '1' } }),
+      () => admin.topics.configure(topicName, { config: { 'retention.ms': '1' } }),
     ];
     const events = [
       () => attempt(world, 'clone: resumes', () => admin.backup.resume()),

@@ -142,7 +142,7 @@ class Play {
     this.step = 'the only broker writes a point';
     for (const { points } = site; site.points < points + 2; await this.#pass(4)) await site.change('quota');
     brokers.crash(alone, 'kill');
-    await insist(this.#world, () => site.admin.topics.configure(topicName, { set: { 'retention.ms': '-1' } }));
+    await insist(this.#world, () => site.admin.topics.configure(topicName, { config: { 'retention.ms': '-1' } }));
     for (const seat of others) brokers.start(seat);
     this.step = 'the other brokers continue the backup';
     for (const { points } = site; site.points === points; await this.#pass(1)) {

@@ -53,7 +53,7 @@ export class HealthWorkload {
       );
     }
     this.#repeat('changing a setting', () =>
-      client.admin.topics.configure(topic, { set: { 'retention.ms': String(1e9 + this.#nowMs) } }, bounds),
+      client.admin.topics.configure(topic, { config: { 'retention.ms': String(1e9 + this.#nowMs) }, ...bounds }),
     );
     this.#repeat('storing an offset', async () => {
       const options = { partitions: [{ topic, partition: 0 }], ...bounds };

@@ -166,7 +166,7 @@ export class QueueWorkload {
     }
     const set = { ...lag, 'segment.bytes': '16384', 'max.message.bytes': '16384', 'delete.retention.ms': '5000' };
     liftInternalLimits(...Object.keys(set));
-    await this.#admin.topics.configure(queuesTopic, { set });
+    await this.#admin.topics.configure(queuesTopic, { config: set });
     // The ledger judges the queue's trimming instead.
     for (let partition = 0; partition < partitions; partition++) {
       for (const topic of this.#queueNames) this.#parts.deletions.asked({ topic, partition }, Number.POSITIVE_INFINITY);

@@ -77,7 +77,7 @@ export class TieringWorkload {
     const random = world.random('tiering');
     await time.pass(this.#seed.enableAfterMs);
     await insist(world, () =>
-      this.#admin.topics.configure(topicName, { set: tieredConfig(this.#seed.localRetention) }),
+      this.#admin.topics.configure(topicName, { config: tieredConfig(this.#seed.localRetention) }),
     );
     while (!this.#isOver) {
       await time.pass(2 * readEveryMs * random.next());
