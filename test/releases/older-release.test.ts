@@ -1,5 +1,6 @@
 /** Clients and nodes refuse a release that is older than the previous one. The old side is the real code of 0.8.0. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -37,6 +38,9 @@ test('a cluster of an older release is refused until all its nodes are upgraded 
 
   for (const open of [connect, connectWeb])
     await assert.rejects(open({ url }), { code: 'UNSUPPORTED_VERSION', message: refusalOf('the server \\(0.8.0\\)') });
+  const command = join(import.meta.dirname, '../../apps/cli/src/main.ts');
+  const { stderr } = spawnSync(process.execPath, [command, 'topic', 'list', '--url', url], { encoding: 'utf8' });
+  assert.match(stderr, refusalOf('the server \\(0.8.0\\)'));
 
   // A rolling upgrade stops at its first node, and the cluster continues.
   build = mainOf;

@@ -670,7 +670,7 @@ export const QueuePeerService: GenService<{
     output: typeof ShareReadsResponseSchema;
   },
   /**
-   * Reports which partitions that this broker leads have the output of jobs. Brokers before release 0.9.0 lack this call.
+   * Reports which partitions that this broker leads have the output of jobs.
    *
    * @generated from rpc rustmq.broker.QueuePeerService.SurveyStreams
    */
@@ -680,7 +680,7 @@ export const QueuePeerService: GenService<{
     output: typeof SurveyStreamsResponseSchema;
   },
   /**
-   * Does what EraseSelected does, but only to the output of one queue's jobs. Brokers before release 0.9.0 lack this call.
+   * Does what EraseSelected does, but only to the output of one queue's jobs.
    *
    * @generated from rpc rustmq.broker.QueuePeerService.EraseChunks
    */

@@ -681,7 +681,7 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
   /**
    * With group_id: the member is removed from the group if it has uncommitted records and commits none of them for this
    * long. Its stream then ends with UNKNOWN_MEMBER. This timeout replaces the rule of max_uncommitted. 0 means no
-   * timeout, and gateways before 0.9.0 ignore it.
+   * timeout.
    *
    * The time continues when the member subscribes again, and starts over after the coordinator was unreachable. A
    * commit in any one partition is progress, but one in a transaction counts only when the transaction commits, so
@@ -1399,7 +1399,7 @@ export type GroupHeartbeatResponse = Message<"rustmq.client.GroupHeartbeatRespon
   rebalanceTimeout?: Duration | undefined;
 
   /**
-   * With assignment: the session_timeout with which the member joined, if any. Brokers before 0.9.0 leave it out.
+   * With assignment: the session_timeout with which the member joined, if any.
    *
    * @generated from field: google.protobuf.Duration session_timeout = 8;
    */

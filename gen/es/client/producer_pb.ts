@@ -187,7 +187,7 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   /**
    * Reports a failed write in the error_code and error_message of a successful response, instead of failing the call.
    * The caller must then check every result before it commits a transaction. Set it on all requests of a stream, or on
-   * none. Servers of release 0.9.0 or earlier always respond like this.
+   * none. Servers of release 0.9.0 always respond like this.
    *
    * @generated from field: bool inline_errors = 21;
    */

@@ -395,7 +395,7 @@ export type PollJobsRequest = Message<"rustmq.client.PollJobsRequest"> & {
   /**
    * Leases no suspect, which is a job whose lease has expired twice. A process that serves several queues sets this, except in one
    * request at a time, so that a job that crashes it cannot kill the suspects of other queues. The request does not wait while a
-   * suspect is ready. Releases before 0.9.0 ignore this field.
+   * suspect is ready.
    *
    * @generated from field: bool skip_suspects = 13;
    */
@@ -1603,7 +1603,7 @@ export type EraseJobsResponse = Message<"rustmq.client.EraseJobsResponse"> & {
   notErased: string[];
 
   /**
-   * The records of the selected jobs that this call found in erasable stream topics, which are erased with them. 0 before release 0.9.0.
+   * The records of the selected jobs that this call found in erasable stream topics, which are erased with them.
    *
    * @generated from field: uint32 chunk_count = 7;
    */
@@ -2543,7 +2543,7 @@ export const QueueService: GenService<{
   },
   /**
    * Makes the PollJobs requests of many queues in one call to the broker that coordinates them, with one disk sync. None of them
-   * waits for a job. Each needs READ on its queue. Repeat any that fails with PollJobs. Servers before release 0.9.0 lack this call.
+   * waits for a job. Each needs READ on its queue. Repeat any that fails with PollJobs.
    *
    * @generated from rpc rustmq.client.QueueService.PollQueues
    */

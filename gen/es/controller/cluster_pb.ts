@@ -371,7 +371,7 @@ export type BrokerHeartbeatRequest = Message<"rustmq.controller.BrokerHeartbeatR
 
   /**
    * Why the broker cannot be counted on, such as a file system without inodes. It then gives up the partitions that others can
-   * lead. Empty if it can be counted on, and before 0.9.0.
+   * lead. Empty if it can be counted on.
    *
    * @generated from field: string impairment = 20;
    */

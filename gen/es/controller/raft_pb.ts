@@ -1264,7 +1264,7 @@ export type PeerCheck = Message<"rustmq.controller.PeerCheck"> & {
   isOutOfSpace: boolean;
 
   /**
-   * Why it cannot be counted on, such as a file system without inodes. Empty if it can be counted on, and before 0.9.0.
+   * Why it cannot be counted on, such as a file system without inodes. Empty if it can be counted on.
    *
    * @generated from field: string impairment = 4;
    */

@@ -115,9 +115,6 @@ export class AuthCalls {
       const { allowed } = await this.#metadata.call(bounds, async (channel, call) =>
         checkBody(await channel.unary(AuthService.method.whoAmI, { checks: [...checks] }, call), 'check permissions'),
       );
-      if (allowed.length !== checks.length) {
-        throw new DomainError('UNSUPPORTED_VERSION', 'this server cannot check permissions: upgrade it');
-      }
       results.push(...allowed);
     }
     return all.map(({ length }) => results.splice(0, length).every(Boolean));

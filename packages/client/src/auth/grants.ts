@@ -42,7 +42,7 @@ export type Complete<Fields> = {
 
 type WireGrant<Fields> = Omit<Fields, 'resourceType' | 'partitions'> & { resourceType: string; partitions: number[] };
 
-/** An older server refuses this resource type. With `topic`, it would ignore the partitions and grant the whole topic. */
+/** The contract's resource type for a grant that names partitions. */
 const partitionType = 'partition';
 const partitionList = is.listOf(is.integer(0, 2 ** 31 - 1));
 

@@ -117,10 +117,6 @@ export class Load {
   /** Reads the earlier progress, and finds out in which format it was sent. */
   async #begin(): Promise<void> {
     let response = await this.#call(undefined);
-    if (response.partition !== this.#options.partition) {
-      const text = 'this gateway cannot load into one partition: upgrade it';
-      throw new LoadError(new DomainError('UNSUPPORTED_VERSION', text), this.#progress);
-    }
     const isCsv = this.#options.format === 'csv';
     if (isCsv && errorName(response.errorCode) === 'DUPLICATE_REQUEST' && response.csv !== undefined) {
       this.#sentFormat = 'csv';

@@ -1,6 +1,6 @@
 /**
  * Moves frequent small unary calls onto one CallService.StreamCalls stream. The stream is used only once the server has
- * said that it is ready, so calls stay unary with an older server, or behind a proxy that blocks or buffers it.
+ * said that it is ready, so calls stay unary behind a proxy that blocks or buffers it.
  *
  * A stream takes calls for two seconds and is then replaced. That ends an idle one, and lets calls follow a new
  * certificate or a load balancer as unary calls do. It stays open for as long as it has long polls, so that it can cancel them.
