@@ -35,7 +35,7 @@ describe('clients generated from the oldest baseline', () => {
     addresses = [new URL(fleet.url).host, ...fleet.brokers];
     await using admin = await connect({ url: fleet.url });
     for (const name of ['grpc-js', 'python', 'go', 'curl', 'stream']) {
-      await admin.admin.createTopic(name, { partitions: 1, replicationFactor: 3 });
+      await admin.admin.topics.create(name, { partitions: 1, replicationFactor: 3 });
     }
   });
 
@@ -84,7 +84,7 @@ describe('clients generated from the oldest baseline', () => {
     ];
     await bufCurl('grpc', 'ProducerService/ProduceStream', { topicPartition, records, acks: 'ACK_ALL' });
     // A later image distinguishes an empty value from an absent one.
-    const laterImage = designImage.replace('design.binpb', '0.1.0.binpb');
+    const laterImage = designImage.replace('design.binpb', '0.9.0.binpb');
     const fetched = await bufCurl('grpc', 'ConsumerService/Fetch', { partitions: [{ topicPartition }] }, laterImage);
     assert.deepEqual(fetched.partitions[0].batches[0].records, [{ key: 'YQ==', value: 'dg==' }, { key: 'Yg==' }]);
   });

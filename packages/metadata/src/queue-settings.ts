@@ -130,7 +130,6 @@ export const queueDeclarations = {
       flag: '--keep-dead-count',
       help: 'how many of the newest dead jobs are kept, or unlimited',
       field: 'deadMax',
-      release: '0.6.0',
     },
   },
   'queue.priority.levels': {
@@ -175,7 +174,6 @@ export const queueDeclarations = {
       flag: '--order',
       help: 'start due jobs by due time, or as they were added',
       field: 'startsInOrderAdded',
-      release: '0.7.0',
     },
   },
   'queue.stream.topic': {
@@ -192,7 +190,6 @@ export const queueDeclarations = {
       flag: '--stream-topic',
       help: 'the topic to which jobs write their output in chunks, or none',
       field: 'streamTopic',
-      release: '0.8.0',
       note: '`job.write` writes to it. You create the topic yourself, and queues may share one.',
     },
   },

@@ -109,3 +109,4 @@ export {
   parseDuration,
   parseMilliseconds,
 } from './text/units.ts';
+export * from './previous-release.ts';

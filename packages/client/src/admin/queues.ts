@@ -4,19 +4,18 @@
  * brokers.
  */
 import { type DrainQueueResponse, QueueService } from '@fleetmq/gen/client/queue';
-import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { DomainError, type ErrorName, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
+import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
+import { DomainError, type ErrorName, isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
-import type { PartitionListing, PartitionRef } from '../rpc/offsets.ts';
-import { createTopicRules } from './arguments.ts';
+import { configureRules, createTopicRules, refuseExtra, settingHints } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 import { readJobPage } from './job-pages.ts';
 import { type QueueCall, queueCalls } from './queue-calls.ts';
-import { configOf, newerOptions, settingRules } from './queue-settings.ts';
+import { configOf, settingRules } from './queue-settings.ts';
 import type {
   ChangedJobs,
   CompletedJob,
@@ -35,7 +34,6 @@ import type {
 import {
   finishedStates,
   jobOf,
-  needsRelease,
   positionOf,
   positionRule,
   queueOf,
@@ -43,19 +41,11 @@ import {
   wholeRule,
   wireStates,
 } from './queue-wire.ts';
-import type { ConfigChanges, CreateTopicOptions, ListOffsetsOptions, TopicDescription } from './types.ts';
+import type { Records } from './records.ts';
+import type { Topics } from './topics.ts';
+import type { TopicDescription } from './types.ts';
 
-/** The calls of `Admin` on which queues are built. */
-interface TopicCalls {
-  createTopic(name: string, options: CreateTopicOptions): Promise<TopicMetadata>;
-  describeTopic(name: string, bounds: CallBounds): Promise<TopicDescription>;
-  alterTopicConfig(name: string, changes: ConfigChanges, bounds: CallBounds): Promise<unknown>;
-  deleteTopic(name: string, bounds: CallBounds): Promise<void>;
-  listOffsets(name: string, position: 'latest', options: ListOffsetsOptions): Promise<readonly PartitionListing[]>;
-  deleteRecords(requests: readonly (PartitionRef & { beforeOffset: number })[], bounds: CallBounds): Promise<unknown>;
-}
-
-const hints = {
+const optionHints = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',
   jitter: 'it is an option of queue.work()',
@@ -84,13 +74,14 @@ const listedTimeoutMs = 5_000;
 export class Queues {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;
-  readonly #topics: TopicCalls;
-  #hasWarnedOfUnlisted = false;
+  readonly #topics: Topics;
+  readonly #records: Records;
 
-  constructor(calls: AdminCalls, metadata: Metadata, topics: TopicCalls) {
+  constructor(calls: AdminCalls, metadata: Metadata, topics: Topics, records: Records) {
     this.#calls = calls;
     this.#metadata = metadata;
     this.#topics = topics;
+    this.#records = records;
   }
 
   /**
@@ -103,8 +94,9 @@ export class Queues {
    * await client.admin.queues.create('emails', { attempts: 5, ifNotExists: true });
    */
   async create(name: string, given: CreateQueueOptions = {}): Promise<TopicMetadata> {
+    const hints = { ...optionHints, ...settingHints(given) };
     const options = checkCall('queues.create()', given, { ...createTopicRules, ...settingRules }, { hints });
-    // A new queue has no limit to remove, and an older cluster would refuse the setting.
+    // A new queue has no limit to remove.
     const settings = configOf(pick(options, (value) => value !== false));
     const config = { 'cleanup.policy': 'queue', 'segment.bytes': String(segmentBytes), ...settings };
     checkArgument('cleanup.policy', config['cleanup.policy'], is.oneOf('queue'));
@@ -112,9 +104,8 @@ export class Queues {
     const bounds = this.#calls.bounds(options);
     let topic: TopicMetadata;
     try {
-      topic = await this.#topics.createTopic(name, { ...topicOptions, config, ifNotExists: false });
+      topic = await this.#topics.create(name, { ...topicOptions, config, ifNotExists: false });
     } catch (error) {
-      if (hasCode(error, 'INVALID_CONFIG')) await this.#checkNewerSettings(name, config, bounds);
       if (!hasCode(error, 'TOPIC_ALREADY_EXISTS') || options.ifNotExists !== true) throw error;
       ({ topic } = await this.#topicOf(name, bounds, 'TOPIC_ALREADY_EXISTS'));
     }
@@ -123,25 +114,25 @@ export class Queues {
   }
 
   /**
-   * Changes the given settings of a queue, and leaves the others as they are. If you change `priorityLevels` or
-   * `order`, the jobs that the coordinator has already read keep their priority and their position.
+   * Changes the given settings of a queue, leaves the others as they are, and returns all of them. If you change
+   * `priorityLevels` or `order`, the jobs that the coordinator has already read keep their priority and their position.
    *
    * @throws INVALID_CONFIG for an invalid value or a topic that is not a queue; TOPIC_NOT_FOUND.
    */
-  async configure(name: string, settings: ConfigureQueueOptions): Promise<void> {
-    const options = checkCall('queues.configure()', settings, settingRules, { hints });
-    const set = configOf(options);
-    if (Object.keys(set).length === 0) {
-      const expected = Object.keys(settingRules).join(', ');
+  configure(name: string, options: ConfigureQueueOptions): Promise<readonly ConfigEntry[]>;
+  async configure(name: string, given: ConfigureQueueOptions, extra?: unknown): Promise<readonly ConfigEntry[]> {
+    refuseExtra('queues.configure()', extra);
+    const hints = { ...optionHints, ...settingHints(given) };
+    const options = checkCall('queues.configure()', given, { ...settingRules, ...configureRules }, { hints });
+    const { remove = [], validateOnly = false } = options;
+    const config = configOf(options);
+    if (Object.keys(config).length + remove.length === 0) {
+      const expected = [...Object.keys(settingRules), 'remove'].join(', ');
       throw new DomainError('INVALID_REQUEST', `queues.configure() was given no setting, expected one of ${expected}`);
     }
     const bounds = this.#calls.bounds(options);
-    const { config } = await this.#topicOf(name, bounds);
-    const unknown = newerOptions.find(
-      ({ setting }) => setting in set && !config.some((entry) => entry.name === setting),
-    );
-    if (unknown !== undefined) throw needsRelease(unknown.name, undefined, unknown.release);
-    await this.#topics.alterTopicConfig(name, { set }, bounds);
+    await this.#topicOf(name, bounds);
+    return await this.#topics.configure(name, { ...bounds, config, remove, validateOnly });
   }
 
   /** Stops leasing jobs to workers. Running jobs finish, and jobs can still be added. */
@@ -168,7 +159,7 @@ export class Queues {
   async delete(name: string, options: CallBounds = {}): Promise<void> {
     const bounds = checkBounds('queues.delete()', options);
     await this.#topicOf(name, bounds);
-    await this.#topics.deleteTopic(name, bounds);
+    await this.#topics.delete(name, bounds);
   }
 
   /**
@@ -181,8 +172,8 @@ export class Queues {
   async purge(name: string, options: CallBounds = {}): Promise<void> {
     const bounds = checkBounds('queues.purge()', options);
     await this.#topicOf(name, bounds);
-    const ends = await this.#topics.listOffsets(name, 'latest', { ...bounds, isolation: 'uncommitted' });
-    await this.#topics.deleteRecords(
+    const ends = await this.#records.listOffsets(name, 'latest', { ...bounds, isolation: 'uncommitted' });
+    await this.#records.deleteRecords(
       ends.map(({ topic, partition, offset }) => ({ topic, partition, beforeOffset: offset })),
       bounds,
     );
@@ -190,14 +181,9 @@ export class Queues {
     try {
       await this.#callsTo(name)('forgetJobIds', { ends: offsets }, this.#calls.bounds(bounds));
     } catch (thrown) {
-      const { code, message } = toClientError(thrown);
-      if (code !== 'UNIMPLEMENTED') {
-        const advice = 'the IDs of completed jobs may still be taken, so purge it again';
-        console.warn(`fleetmq: the jobs of queue ${name} were removed, but ${advice}: ${message}`);
-        return;
-      }
-      // An older coordinator would notice only within seconds, and lease cached jobs meanwhile. One that is down has none.
-      await this.describe(name, { ...bounds, timeoutMs: listedTimeoutMs }).catch(() => undefined);
+      const { message } = toClientError(thrown);
+      const advice = 'the IDs of completed jobs may still be taken, so purge it again';
+      console.warn(`fleetmq: the jobs of queue ${name} were removed, but ${advice}: ${message}`);
     }
   }
 
@@ -206,7 +192,6 @@ export class Queues {
    * that are added meanwhile. `count` omits the jobs that were removed by an attempt whose response was lost. No
    * results are stored for the removed jobs.
    *
-   * @throws UNSUPPORTED_VERSION if a server is older than release 0.6.0.
    * @example
    * const { count } = await client.admin.queues.drain('emails', { delayed: true });
    */
@@ -218,9 +203,7 @@ export class Queues {
     let last: DrainQueueResponse | undefined;
     while (last?.done !== true) {
       const request = { delayed: options.delayed ?? false, ends: last?.ends ?? [] };
-      last = await call('drainQueue', request, this.#calls.bounds(options)).catch((error: unknown) => {
-        throw hasCode(error, 'UNIMPLEMENTED') ? needsRelease('draining a queue', error) : error;
-      });
+      last = await call('drainQueue', request, this.#calls.bounds(options));
       count += last.count;
     }
     return { count };
@@ -290,15 +273,9 @@ export class Queues {
     const call = this.#callsTo(name);
     let { from, limit = Number.POSITIVE_INFINITY } = options;
     while (limit > 0) {
-      const { jobs, next, unlisted } = await readJobPage(
-        call,
-        { ...options, from, limit },
-        this.#calls.bounds(options),
-      );
+      const { jobs, next } = await readJobPage(call, { ...options, from, limit }, this.#calls.bounds(options));
       yield* jobs;
       limit -= jobs.length;
-      // An error would break the programs that were written for such a server.
-      if (unlisted > 0 && limit > 0) this.#warnOfUnlisted(name, unlisted);
       if (next === undefined) return;
       from = next;
     }
@@ -329,8 +306,8 @@ export class Queues {
       const isOwn = job?.partition === position.partition && Number(job.offset) === position.offset;
       return isOwn && !(job.state in finishedStates) ? jobOf(job) : undefined;
     } catch (error) {
-      // An older cluster cannot look into its backlog.
-      if (isDomainError(error) && ['UNIMPLEMENTED', 'UNSUPPORTED_VERSION'].includes(error.code)) return undefined;
+      // Below metadata.version 17, a queue cannot look into its backlog.
+      if (hasCode(error, 'UNSUPPORTED_VERSION')) return undefined;
       throw error;
     }
   }
@@ -350,8 +327,6 @@ export class Queues {
   /**
    * Permanently removes jobs, and aborts the signals of running ones. Finished jobs are skipped, and with `skipRunning`
    * so are running ones.
-   *
-   * @throws UNSUPPORTED_VERSION if a server is too old for `skipRunning`. No running job is cancelled then.
    */
   async discard(
     name: string,
@@ -380,32 +355,11 @@ export class Queues {
     const call = this.#callsTo(name);
     const changed = { count: 0, skipped: [] as JobPosition[] };
     for (const selection of selections) {
-      const response = await call(method, selection, this.#calls.bounds(options)).catch((error) => {
-        throw 'jobsUnlessRunning' in selection && isTopicName(name) ? explainOlderServer(error) : error;
-      });
+      const response = await call(method, selection, this.#calls.bounds(options));
       changed.count += response.count;
       changed.skipped.push(...response.skipped.map(positionOf));
     }
     return changed;
-  }
-
-  /** An older cluster refuses a setting that it does not know in the same way as an invalid value. */
-  async #checkNewerSettings(name: string, given: object, bounds: CallBounds): Promise<void> {
-    for (const { name: option, setting, defaultValue, release } of newerOptions.filter(
-      (each) => each.setting in given,
-    )) {
-      const config = { 'cleanup.policy': 'queue', [setting]: defaultValue };
-      await this.#topics.createTopic(name, { ...bounds, config, validateOnly: true }).catch((error: unknown) => {
-        if (hasCode(error, 'INVALID_CONFIG')) throw needsRelease(option, undefined, release);
-      });
-    }
-  }
-
-  #warnOfUnlisted(name: string, count: number): void {
-    if (this.#hasWarnedOfUnlisted) return;
-    this.#hasWarnedOfUnlisted = true;
-    const advice = needsRelease('listing unread jobs').message;
-    console.warn(`fleetmq: queues.jobs() has left out up to ${count} jobs of queue ${name}, because ${advice}`);
   }
 
   /** The first call about a queue starts its coordinator. */
@@ -424,7 +378,7 @@ export class Queues {
     bounds: CallBounds,
     code: 'INVALID_CONFIG' | 'TOPIC_ALREADY_EXISTS' = 'INVALID_CONFIG',
   ): Promise<TopicDescription> {
-    const described = await this.#topics.describeTopic(name, bounds);
+    const described = await this.#topics.describe(name, bounds);
     if (described.config.some((entry) => entry.name === 'cleanup.policy' && entry.value === 'queue')) return described;
     throw new DomainError(code, `topic ${name} exists, but is not a queue`);
   }
@@ -436,13 +390,6 @@ export class Queues {
 
 function hasCode(error: unknown, code: ErrorName): boolean {
   return isDomainError(error) && error.code === code;
-}
-
-/** A server that does not know `jobsUnlessRunning` refuses an otherwise valid request, because it sees no jobs in it. */
-function explainOlderServer(error: unknown): unknown {
-  if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') return error;
-  const text = 'skipping running jobs needs release 0.5.0 or later: upgrade the brokers and gateways';
-  return new DomainError('UNSUPPORTED_VERSION', text, { cause: error });
 }
 
 function pick<Options extends object>(

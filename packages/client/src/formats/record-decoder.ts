@@ -10,20 +10,20 @@ import { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } 
 import type { ExportedRecord } from '../values/record-json.ts';
 import { countOf } from './quantities.ts';
 
-type SchemaReader = Pick<Admin, 'listTopics' | 'schemas'>;
+type SchemaReader = Pick<Admin, 'topics' | 'schemas'>;
 type Decodable = Pick<ExportedRecord, 'topic' | 'partition' | 'offset' | 'valueBytes'>;
 
 /** The shortest time between two refreshes of one topic's schema. */
 const refreshMs = { afterMisfit: 2_000, otherwise: 30_000 };
 const refreshTimeoutMs = 2_000;
 
-/** Returns the newest version, or undefined if there is none. It also works with servers that predate schemas. */
+/** Returns the newest version, or undefined if there is none. */
 export async function findSchema(
   admin: SchemaReader,
   topic: string,
   bounds: { readonly timeoutMs?: number } = {},
 ): Promise<TopicSchema | undefined> {
-  const topics = await admin.listTopics({ ...bounds, prefix: topic });
+  const topics = await admin.topics.list({ ...bounds, prefix: topic });
   const hasSchema = topics.some(({ name, schema }) => name === topic && schema !== undefined);
   return hasSchema ? await admin.schemas.get(topic, bounds) : undefined;
 }

@@ -24,7 +24,7 @@ test('a deletion retried after a lost response does not delete a recreated topic
   const gateway = await startRpcServer({ listen, services: [mount(AdminService, typed, [])], limits: {} });
   t.after(() => gateway.close({ drainMs: 0 }));
   await using client = await connect({ url: gateway.address.url, ping: false });
-  await client.admin.deleteTopic('orders');
+  await client.admin.topics.delete('orders');
   assert.equal(topicId, second);
 });
 
@@ -45,7 +45,7 @@ async function afterLostResponse(t, method, reads) {
 test('addPartitions succeeds after a lost response only if the topic has the requested count', async (t) => {
   const reads = { describeTopic: () => ({ topic: { name: 'orders', partitions: [{}, {}, {}] } }) };
   const add = async (total, options) =>
-    (await afterLostResponse(t, 'addPartitions', reads)).addPartitions('orders', total, options);
+    (await afterLostResponse(t, 'addPartitions', reads)).topics.addPartitions('orders', total, options);
   assert.equal((await add(3)).partitions.length, 3);
   for (const call of [[2], [20_000], [3, { validateOnly: true }]]) {
     await assert.rejects(add(...call), { code: 'INVALID_REQUEST', message: /refused/ });

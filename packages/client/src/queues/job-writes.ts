@@ -78,7 +78,7 @@ export class JobWriter {
 
   async #send(job: LeasedJob, index: number, value: Uint8Array | null): Promise<void> {
     const { queue, streamTopic: topic } = job;
-    if (topic === undefined || job.run === undefined) throw noStreamTopic(queue, job);
+    if (topic === undefined) throw noStreamTopic(queue);
     const headers: RecordHeader[] = [
       { key: chunkIndexHeader, value: encodeText(String(index)) },
       ...ownerHeadersOf(job),
@@ -205,19 +205,14 @@ function encodeChunk(serde: Serde<unknown>, chunk: unknown): Uint8Array {
   }
 }
 
-function noStreamTopic(queue: string, { run }: LeasedJob): DomainError {
-  if (run === undefined)
-    return new DomainError(
-      'UNSUPPORTED_VERSION',
-      'job.write() needs release 0.8.0 and metadata.version 23: upgrade the cluster',
-    );
+function noStreamTopic(queue: string): DomainError {
   const advice = `create a topic, and call admin.queues.configure('${queue}', { streamTopic }) with its name`;
   return new DomainError('INVALID_CONFIG', `job.write() needs a stream topic, and queue ${queue} has none: ${advice}`);
 }
 
 function writeFailure(queue: string, topic: string, cause: DomainError): DomainError {
   const advice: Partial<Record<DomainError['code'], string>> = {
-    TOPIC_NOT_FOUND: '; create it with admin.createTopic()',
+    TOPIC_NOT_FOUND: '; create it with admin.topics.create()',
     UNAUTHORIZED: '; a worker needs WRITE on that topic',
   };
   const text = `cannot write to ${topic}, the stream topic of queue ${queue}: ${cause.message}${advice[cause.code] ?? ''}`;
