@@ -6,7 +6,7 @@ import { connect } from '@fleetmq/client/node';
 import { connect as connectPage } from '@fleetmq/client/page';
 import { connect as connectWeb } from '@fleetmq/client/web';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
-import { previousRelease } from '@fleetmq/shared/internal';
+import { previousRelease } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { storeDirectory } from '../backup/cluster.ts';
 import { checkOut, hasCommit, lastRelease } from './testing/checkout.ts';

@@ -8,7 +8,7 @@ import { ControllerBrokerService, type ReassignPartitionsProgress } from '@fleet
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, type TopicId } from '@fleetmq/shared';
-import { previousRelease } from '@fleetmq/shared/internal';
+import { previousRelease } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, type TestBroker, TestCluster } from './testing/cluster.ts';
 

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { create } from '@bufbuild/protobuf';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { DescribeClusterResponseSchema } from '@fleetmq/gen/controller/admin';
-import { conditionOf } from '@fleetmq/shared/internal';
-import { clusterFindings } from '@fleetmq/shared/runtime/internal';
+import { conditionOf } from '@fleetmq/shared';
+import { clusterFindings } from '@fleetmq/shared/node';
 import { judgeOnlyNodes, reportWith } from './health-report.ts';
 
 const leader = { controllerId: 1, leader: true, voter: true, active: true, matchIndex: 90n };

@@ -1,7 +1,7 @@
 /** The table columns for brokers and controllers. */
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus, FailedReplica } from '@fleetmq/gen/controller/admin';
-import { logFailed } from '@fleetmq/shared/runtime/internal';
+import { logFailed } from '@fleetmq/shared/node';
 import type { Column } from '../output/print.ts';
 
 /** Indexed by `BrokerState`. */

@@ -2,7 +2,7 @@
 
 import type { LoadRemedy, ReadFault } from '@fleetmq/record/rows';
 import { DomainError } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+import { recognizeAcrossCopies } from '@fleetmq/shared';
 import type { LoadProgress } from './options.ts';
 
 /** A load has stopped. To resume it, call `load()` again with `progress.loadId` and the input from its start. */

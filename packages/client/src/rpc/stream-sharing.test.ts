@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { fromBinary } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { pause } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { ForeignError } from '@fleetmq/shared';
 import { TestTime } from '../testing/test-time.ts';
 import { handlersOf, intercept } from './interceptor.ts';
 import { StreamSharing } from './stream-sharing.ts';

@@ -9,9 +9,9 @@ import {
   type ServerRegistry,
   serverPortOffsets,
   serversLevel,
-} from '@fleetmq/metadata/internal';
+} from '@fleetmq/metadata';
 import { type BrokerId, DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared';
 import { requireRecentRelease } from '../feature-levels.ts';
 import { membersMax, refusalOfAddress } from '../membership.ts';
 import type { MetadataView } from '../view.ts';
