@@ -10,7 +10,7 @@ import { KeyIndex } from '../../packages/log/src/keys/key-index.ts';
 const log = [];
 const logger = createLogger({ level: 'info', destination: { write: (line) => void log.push(JSON.parse(line)) } });
 const settings = {
-  gateway: { 'keys.cache-bytes': '2 MiB', 'keys.search-records': 5_000 },
+  gateway: { 'keys.cache-bytes': '2 MiB' },
   broker: { 'transactions.partitions': 1 },
 };
 const fleet = await startFleet({ secure: true, settings, logger });
@@ -184,7 +184,7 @@ for (const [what, keyLength, valueLength] of [
   ['values', 0, 600],
   ['keys', 400, 0],
 ]) {
-  test(`a read is complete when the ${what} do not fit in the cache, and keys.search-records does not limit the index`, async () => {
+  test(`a read is complete when the ${what} do not fit in the cache`, async () => {
     const topic = await newTopic(1);
     const keyOf = (index) => (index % 1_000 === 7 ? 'ann' : `bob/${index}`.padEnd(keyLength));
     await producer.send(numbered(topic, 8_000, keyOf, valueLength));

@@ -263,8 +263,7 @@ export type FindLastResponse = Message<"rustmq.client.FindLastResponse"> & {
   offsets: bigint[];
 
   /**
-   * Older records were not searched, because the brokers are still building their key index, or because they have none
-   * and the gateway's keys.search-records was reached.
+   * Older records were not searched, because the brokers are still building their key index.
    *
    * @generated from field: bool partial = 4;
    */

@@ -5,8 +5,14 @@
 
 import { AuthService } from '@fleetmq/gen/client/auth';
 import type { Codecs } from '@fleetmq/record';
-import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
-import { olderReleaseError, previousRelease } from '@fleetmq/shared';
+import {
+  type Checksum,
+  type Clock,
+  DomainError,
+  olderReleaseError,
+  previousRelease,
+  type Timers,
+} from '@fleetmq/shared';
 import { Admin } from './admin/admin.ts';
 import { authentication } from './auth/authentication.ts';
 import type {

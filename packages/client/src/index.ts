@@ -1,6 +1,6 @@
 export type { RecordHeader } from '@fleetmq/record';
-export type { HistoryCursor } from '@fleetmq/shared';
 export type { LoadRemedy } from '@fleetmq/record/rows';
+export type { HistoryCursor } from '@fleetmq/shared';
 export {
   type Clock,
   DomainError,

@@ -74,6 +74,7 @@ export * from './ports/ports.ts';
 export { seededRandom } from './ports/prng.ts';
 export { randomId } from './ports/random-id.ts';
 export * from './ports/running-time.ts';
+export * from './previous-release.ts';
 export * from './protobuf/bytes.ts';
 export * from './protobuf/common-fields.ts';
 export { equalBytes } from './protobuf/equal-bytes.ts';
@@ -109,4 +110,3 @@ export {
   parseDuration,
   parseMilliseconds,
 } from './text/units.ts';
-export * from './previous-release.ts';

@@ -7,8 +7,7 @@ import { AdminService, type FailedReplica } from '@fleetmq/gen/controller/admin'
 import { ControllerBrokerService, type ReassignPartitionsProgress } from '@fleetmq/gen/controller/cluster';
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { supportedFeatures } from '@fleetmq/metadata';
-import { DomainError, type TopicId } from '@fleetmq/shared';
-import { previousRelease } from '@fleetmq/shared';
+import { DomainError, previousRelease, type TopicId } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, type TestBroker, TestCluster } from './testing/cluster.ts';
 

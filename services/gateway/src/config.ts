@@ -336,9 +336,6 @@ export const gatewaySchema = z.strictObject({
           "records. The gateway's copies of [membership tables](docs/reference/end-users.md#membership) may take " +
           'another quarter of this size.',
       ),
-      'search-records': count({ default: 2_000_000, shrinksTo: 60_000, min: 1, max: 1_000_000_000 }).describe(
-        "How many of a topic's newest records `from: { last }` searches if there is no `onlyKeys`.",
-      ),
     })
     .prefault({}),
   load: z

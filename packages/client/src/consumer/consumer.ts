@@ -83,8 +83,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Whether `from: { last }` may have missed older records, because a partition was offline or the search reached the
-   * gateway's `keys.search-records`. The value is known once the consumer has started. If the consumer started without
+   * Whether `from: { last }` may have missed older records, because a partition was offline or the brokers were still
+   * indexing its keys. The value is known once the consumer has started. If the consumer started without
    * an offline partition, that partition's own last records follow when it returns.
    */
   get isHistoryPartial(): boolean {

@@ -1,8 +1,7 @@
 /** The error of a stopped load, with the progress that is needed to resume it. */
 
 import type { LoadRemedy, ReadFault } from '@fleetmq/record/rows';
-import { DomainError } from '@fleetmq/shared';
-import { recognizeAcrossCopies } from '@fleetmq/shared';
+import { DomainError, recognizeAcrossCopies } from '@fleetmq/shared';
 import type { LoadProgress } from './options.ts';
 
 /** A load has stopped. To resume it, call `load()` again with `progress.loadId` and the input from its start. */

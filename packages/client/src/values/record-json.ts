@@ -15,8 +15,7 @@
 import { base64Decode, base64Encode } from '@bufbuild/protobuf/wire';
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';
-import { DomainError } from '@fleetmq/shared';
-import { isWellFormed } from '@fleetmq/shared';
+import { DomainError, isWellFormed } from '@fleetmq/shared';
 import { escapeJson, toText } from './escape.ts';
 
 /** What the records of a consumer, a query and an event feed have in common. */

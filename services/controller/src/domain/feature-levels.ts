@@ -10,8 +10,7 @@ import {
   supportedFeatures,
   whatLevelBrings,
 } from '@fleetmq/metadata';
-import { DomainError } from '@fleetmq/shared';
-import { olderReleaseError, previousRelease } from '@fleetmq/shared';
+import { DomainError, olderReleaseError, previousRelease } from '@fleetmq/shared';
 import type { SetFeatures } from './commands.ts';
 
 /** The feature levels that a node reports as supported. `features` is undefined if the node does not respond. */

@@ -1,7 +1,7 @@
 /** A cluster of servers without processes, for tests of the planner. Replicas catch up, and removed servers exit, at once. */
 import assert from 'node:assert/strict';
-import { supportedFeatures } from '@fleetmq/metadata';
 import type { ServerImage, ServerRegistry } from '@fleetmq/metadata';
+import { supportedFeatures } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';
 import {
   type CreateTopicPlan,

@@ -33,7 +33,7 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
         ),
       async findLast(request: Uint8Array, context: RawContext) {
         const call = await admitKeyRead(node, readFindLast(request), context);
-        return encodeLast(await findLast(keys, call, config.keys['search-records']));
+        return encodeLast(await findLast(keys, call));
       },
       async history(request: Uint8Array, context: RawContext) {
         const call = await admitKeyRead(node, readHistoryRequest(request), context);

@@ -1,7 +1,13 @@
 /** Asks every broker which topics have the output of jobs. A fenced broker leads nothing, and the status lists its disk. */
 import { QueuePeerService } from '@fleetmq/gen/broker/queue';
-import { effectiveQueueConfig, hasLevel, isQueue, type MetadataImage, type TopicImage } from '@fleetmq/metadata';
-import { jobStreamsLevel } from '@fleetmq/metadata';
+import {
+  effectiveQueueConfig,
+  hasLevel,
+  isQueue,
+  jobStreamsLevel,
+  type MetadataImage,
+  type TopicImage,
+} from '@fleetmq/metadata';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
 export interface StreamTopics {

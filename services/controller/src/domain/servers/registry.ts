@@ -2,16 +2,17 @@
  * The rules for changing the registry of servers: who may join, and with which ID. Each change yields the next revision,
  * which the log accepts only once, so two machines cannot share an invitation or an ID.
  */
-import { type FeatureLevels, requireLevel, unsupportedFeature } from '@fleetmq/metadata';
 import {
+  type FeatureLevels,
   type InvitationImage,
+  requireLevel,
   type ServerImage,
   type ServerRegistry,
   serverPortOffsets,
   serversLevel,
+  unsupportedFeature,
 } from '@fleetmq/metadata';
-import { type BrokerId, DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared';
+import { type BrokerId, DomainError, LimitExceeded } from '@fleetmq/shared';
 import { requireRecentRelease } from '../feature-levels.ts';
 import { membersMax, refusalOfAddress } from '../membership.ts';
 import type { MetadataView } from '../view.ts';

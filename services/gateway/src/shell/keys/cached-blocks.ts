@@ -59,13 +59,13 @@ export class CachedBlocks {
 
   /** Drops old blocks, and those of deleted topics, of earlier leaders, and before the logs' known start offsets. */
   prune(startOf: (topicId: TopicId, partition: number) => number): void {
-    const { upstreams, lookups } = this.deps;
+    const { upstreams } = this.deps;
     const oldestMs = upstreams.clock.monotonicMs() - keepMs;
     this.cache.prune((name, { to, readAtMs }) => {
       const [topicId, number] = name.split(' ') as [TopicId, string];
       const log = { topicId, partition: Number(number) };
       if (name !== nameOfLog(upstreams, log) || to <= startOf(topicId, log.partition)) return true;
-      return readAtMs < oldestMs && lookups.hasIndex(log);
+      return readAtMs < oldestMs;
     });
   }
 }

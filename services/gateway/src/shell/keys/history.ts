@@ -8,7 +8,6 @@ import { budgetMs } from '../routing/leader-calls.ts';
 import { findTime } from './find-time.ts';
 import type { KeyCall } from './key-calls.ts';
 import type { KeyFeeds } from './key-feeds.ts';
-import { lacksIndex } from './key-lookups.ts';
 import type { Newest } from './recent-pages.ts';
 import { scanLast } from './scan/scan-last.ts';
 
@@ -24,34 +23,17 @@ interface Search {
 /** Applies to a call without a deadline. */
 const deadlineDefaultMs = 30_000;
 
-export async function findLast(feeds: KeyFeeds, call: KeyCall<LastRequest>, recordsMax: number): Promise<LastOffsets> {
-  const { request, topic, context } = call;
-  const { partitions, count } = request;
-  const hasIndex = partitions.every((partition) => feeds.lookups.hasIndex({ topicId: topic.topicId, partition }));
-  if (!request.hasSelection || !hasIndex) return await scanLast(feeds, call, recordsMax);
-  const ranges = rangesOf(request);
+export async function findLast(feeds: KeyFeeds, call: KeyCall<LastRequest>): Promise<LastOffsets> {
+  const { request, context } = call;
+  if (!request.hasSelection) return await scanLast(feeds, call);
   const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
-  try {
-    if (request.timeMs !== undefined) return await findTime(feeds, call, request.timeMs, timeoutMs);
-    const newest = await findNewest(feeds, call, { ranges, limit: count, timeoutMs });
-    return { offsets: startsOf(newest, partitions), isPartial: newest.isPartial };
-  } catch (error) {
-    if (!lacksIndex(error)) throw error;
-    return await scanLast(feeds, call, recordsMax);
-  }
+  if (request.timeMs !== undefined) return await findTime(feeds, call, request.timeMs, timeoutMs);
+  const newest = await findNewest(feeds, call, { ranges: rangesOf(request), limit: request.count, timeoutMs });
+  return { offsets: startsOf(newest, request.partitions), isPartial: newest.isPartial };
 }
 
-export async function readHistory(
-  feeds: KeyFeeds,
-  call: KeyCall<HistoryRequest>,
-  bytesMax: number,
-): Promise<HistoryPage> {
-  try {
-    return await (call.request.isPerKey ? readPerKey : readNewest)(feeds, call, bytesMax);
-  } catch (cause) {
-    if (!lacksIndex(cause)) throw cause;
-    throw new DomainError('UNSUPPORTED_VERSION', 'history needs brokers of release 0.6.0 or later', { cause });
-  }
+export function readHistory(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesMax: number): Promise<HistoryPage> {
+  return (call.request.isPerKey ? readPerKey : readNewest)(feeds, call, bytesMax);
 }
 
 async function readNewest(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesMax: number): Promise<HistoryPage> {

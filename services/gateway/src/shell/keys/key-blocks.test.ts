@@ -10,7 +10,7 @@ const newReaders = (length, selection = oneKey) => Array.from({ length }, () => 
 /** Returns a function that lets each reader load once, from a leader that makes no progress, and counts the fetches so far. */
 function loader({ mock }, end) {
   const upstreams = { image: { topicByName: () => undefined }, clock: { monotonicMs: () => 0 } };
-  const lookups = { hasIndex: () => true, lookUp: async () => [{ records: [], reached: 0 }] };
+  const lookups = { lookUp: async () => [{ records: [], reached: 0 }] };
   const blocks = new KeyBlocks({ upstreams, lookups, cacheBytes: 0 });
   const scans = mock.method(blocks.scans, 'load', async () => undefined);
   return async (readers) => {

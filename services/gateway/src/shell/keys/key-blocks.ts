@@ -6,7 +6,6 @@ import { type Block, OpenBlock } from '../../domain/keys/block.ts';
 import { selectsEveryKey } from '../../wire/keys.ts';
 import type { Log } from '../follow/log-reads.ts';
 import { type Borrower, CachedBlocks } from './cached-blocks.ts';
-import { lacksIndex } from './key-lookups.ts';
 import { LoadedBlocks } from './loaded-blocks.ts';
 import { LogScans } from './scan/log-scans.ts';
 
@@ -60,16 +59,15 @@ export class KeyBlocks extends CachedBlocks {
     return isComplete;
   }
 
-  /** The block has only the borrower's records. Returns undefined if the leader has no index, or if every record is selected. */
+  /** The block has only the borrower's records. Returns undefined if every record is selected. */
   async #lookUp(log: Log, offset: number, { selection, signal }: Borrower): Promise<Block | undefined> {
     const { upstreams, lookups } = this.deps;
-    if (!lookups.hasIndex(log) || selectsEveryKey(selection)) return undefined;
+    if (selectsEveryKey(selection)) return undefined;
     const share = lookupBytes.total / (upstreams.image.topicByName(log.topic)?.partitionCount ?? 1);
     const maxBytes = Math.ceil(Math.min(lookupBytes.max, Math.max(lookupBytes.min, share)));
     const block = new OpenBlock(offset, upstreams.clock.monotonicMs());
     const lookup = { ...log, selection, order: 'oldest-first', maxBytes, isCatchUp: true } as const;
     const [found] = await lookups.lookUp(lookup, [{ partition: log.partition, from: offset }], signal);
-    if (lacksIndex(found)) return undefined;
     if (found instanceof Error) throw found;
     for (const record of found?.records ?? []) block.add(record);
     block.to = Math.max(block.to, found?.reached ?? offset);

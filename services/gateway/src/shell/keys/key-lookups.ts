@@ -1,15 +1,11 @@
-/**
- * Calls the key indexes of a topic's leaders, on the gateway's own behalf. Callers must have authorized whoever gets the records.
- * A broker before 0.6.0 has no index, and is not asked again for a while.
- */
+/** Calls the key indexes of a topic's leaders, on the gateway's own behalf. Callers must have authorized whoever gets the records. */
 import { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import { ordinaryBytesMax } from '@fleetmq/record';
-import { DomainError, isDomainError, Semaphore } from '@fleetmq/shared';
+import { DomainError, Semaphore } from '@fleetmq/shared';
 import { collectIfScarce } from '@fleetmq/shared/node';
 import type { Leader } from '../../domain/locate.ts';
 import { configOf } from '../../domain/topic-config.ts';
 import { encodeLookup, type Found, type Lookup, type LookupRange, readLookupResults } from '../../wire/key-lookup.ts';
-import type { Log } from '../follow/log-reads.ts';
 import { type AttemptOptions, callLeaders, type PartOutcome } from '../routing/leader-calls.ts';
 import { leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 
@@ -30,7 +26,6 @@ interface CatchUps {
 /** Each response is copied several times on its way to a subscriber, so few large ones are read at once. */
 const largeCatchUps = { bytesMin: 384 * 1024, decay: 0.95, callsMax: 4 };
 const timeoutMs = 10_000;
-const recheckIndexMs = 10_000;
 const noContent = new Uint8Array(0);
 
 export class KeyLookups {
@@ -39,7 +34,6 @@ export class KeyLookups {
   readonly #upstreams: Upstreams;
   readonly #callsMax: number;
   readonly #permits = new Map<number, Semaphore>();
-  readonly #lacksIndexUntilMs = new Map<number | undefined, number>();
   /** By topic. They have turns of their own, so that a crowd of subscribers does not delay `History`. */
   readonly #catchUps = new WeakMap<object, CatchUps>();
   readonly #largeCatchUps = new Semaphore(largeCatchUps.callsMax);
@@ -50,14 +44,7 @@ export class KeyLookups {
     this.#callsMax = callsMax;
   }
 
-  /** False if the partition's leader has recently turned out to have no index. */
-  hasIndex({ topicId, partition }: Pick<Log, 'topicId' | 'partition'>): boolean {
-    const { image, clock } = this.#upstreams;
-    const untilMs = this.#lacksIndexUntilMs.get(image.partition(topicId, partition)?.leaderId);
-    return untilMs === undefined || clock.monotonicMs() >= untilMs;
-  }
-
-  /** Returns a result for each range. A leader without an index gives UNIMPLEMENTED. */
+  /** Returns a result for each range. */
   lookUp(lookup: Lookup, ranges: readonly LookupRange[], signal: AbortSignal): Promise<LookupResult[]> {
     const { image } = this.#upstreams;
     const topic = image.topicByName(lookup.topic);
@@ -107,21 +94,15 @@ export class KeyLookups {
     const catchUps = lookup.isCatchUp
       ? this.#catchUps.getOrInsertComputed(topic, () => ({ recentBytes: 0 }))
       : undefined;
-    try {
-      const response = await permits.run(
-        catchUps ? () => this.#catchUp(catchUps, call) : call,
-        catchUps ?? topic,
-        options.signal,
-      );
-      this.loadedBytes += response.length;
-      const results = readLookupResults(response);
-      for (const [index, part] of parts.entries()) part.result = results[index];
-      return parts.map(({ result }) => outcomeOf(result));
-    } catch (error) {
-      if (isDomainError(error) && error.code === 'UNIMPLEMENTED')
-        this.#lacksIndexUntilMs.set(leader.brokerId, upstreams.clock.monotonicMs() + recheckIndexMs);
-      throw error;
-    }
+    const response = await permits.run(
+      catchUps ? () => this.#catchUp(catchUps, call) : call,
+      catchUps ?? topic,
+      options.signal,
+    );
+    this.loadedBytes += response.length;
+    const results = readLookupResults(response);
+    for (const [index, part] of parts.entries()) part.result = results[index];
+    return parts.map(({ result }) => outcomeOf(result));
   }
 
   async #catchUp(catchUps: CatchUps, call: () => Promise<Uint8Array>): Promise<Uint8Array> {
@@ -131,10 +112,6 @@ export class KeyLookups {
     if (isLarge) collectIfScarce();
     return response;
   }
-}
-
-export function lacksIndex(error: unknown): boolean {
-  return isDomainError(error) && error.code === 'UNIMPLEMENTED';
 }
 
 /** An unreadable batch is a final result, whatever its code. */

@@ -22,7 +22,6 @@ interface Start {
   readonly topicId: string;
   readonly offsets: readonly number[];
   readonly page?: HistoryPage;
-  readonly warnings?: string[];
 }
 
 const startPages = {
@@ -67,8 +66,8 @@ async function sendStart(call: FeedCall, read: KeyRead, feed: MessageFeed, send:
   const start = await readWithin(claim, call.context, find, startPages);
   // From here on, the stream counts it.
   claim.release();
-  const { topicId, offsets, page, warnings = [] } = start;
-  const details = encodeDetails({ older: page ? olderOf(page) : '', warnings });
+  const { topicId, offsets, page } = start;
+  const details = encodeDetails({ older: page ? olderOf(page) : '' });
   const messages = page ? node.recentMessages.messagesOf(page) : [];
   assertMessagesFit(node, feed.topic, messages);
   await send({ cursor: encodeHistoryCursor(start), messages, details, isNews: true });
@@ -103,12 +102,8 @@ async function findStart(node: GatewayNode, call: KeyCall<KeyRead>, { selection,
     return { topicId, offsets: page.endOffsets, page };
   }
   const search = call.with({ hasSelection: false, count: last, endOffsets: [] });
-  const { offsets, isPartial } = await findLast(node.keys, search, node.config.keys['search-records']);
-  return {
-    topicId,
-    offsets,
-    warnings: isPartial ? ['older messages were not searched (see keys.search-records)'] : [],
-  };
+  const { offsets } = await findLast(node.keys, search);
+  return { topicId, offsets };
 }
 
 /** In JSON, a response can exceed `limits.message-bytes`, so only large records are refused. */

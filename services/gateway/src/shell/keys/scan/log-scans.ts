@@ -1,6 +1,6 @@
 /**
- * Fills the cache of blocks by fetching whole ranges of a log. This serves readers of keys whose leader has no index, because it is
- * older than 0.6.0, and many readers that are just behind the end. It also counts the newest records of any key. Readers that need
+ * Fills the cache of blocks by fetching whole ranges of a log. This serves readers of every key,
+ * and many readers that are just behind the end. It also counts the newest records of any key. Readers that need
  * the same range share one fetch.
  */
 import { DomainError, nextSlice, Semaphore, StepMeter } from '@fleetmq/shared';

@@ -1,8 +1,6 @@
 /**
- * FindLast without a key index: searches each partition backward in growing steps, and counts only the records that a reader gets.
- *
- * A new user has no records at all, so a search for keys has a limit, or each of that user's page loads would read the whole topic.
- * A search for any record needs none: it covers about twice the offsets that its caller then reads anyway.
+ * FindLast for any key: searches each partition backward in growing steps, and counts only the records that a reader gets. It needs
+ * no limit, because it covers about twice the offsets that its caller then reads anyway.
  */
 import { nextSlice } from '@fleetmq/shared';
 import { cacheAgeMaxMs } from '../../../domain/cache-age.ts';
@@ -16,36 +14,28 @@ import type { KeyFeeds } from '../key-feeds.ts';
 interface Search extends Borrower {
   readonly feeds: KeyFeeds;
   readonly count: number;
-  /** Each step is this many times as long as the one before. */
-  readonly growth: number;
   readonly skipsCache: boolean;
   blocksLeft: number;
 }
 
 type Found = Pick<Match, 'offset' | 'appendTimeMs'>;
 
-/** `recordsMax` is shared among the partitions by their lengths, so that it reaches about equally far back in each. */
 export async function scanLast(
   feeds: KeyFeeds,
   { request, topic, context: { signal }, charge }: KeyCall<LastRequest>,
-  recordsMax: number,
 ): Promise<LastOffsets> {
-  const { selection, hasSelection, count } = request;
+  const { selection, count } = request;
   const logs = request.partitions.map((partition) => ({ topic: topic.name, topicId: topic.topicId, partition }));
   const ranges = (await findRanges(feeds.upstreams, logs, signal)).map(({ start, end }, index) => ({
     start,
     end: Math.max(start, Math.min(end, request.endOffsets[index] ?? end)),
   }));
-  const total = ranges.reduce((sum, { start, end }) => sum + end - start, 0);
-  const share = hasSelection ? Math.min(1, recordsMax / total) : 1;
-  const growth = hasSelection ? 8 : 2;
   // Cached blocks have erasure markers, and the records that erasing or compaction has removed since.
-  const skipsCache = !hasSelection && cacheAgeMaxMs(feeds.upstreams.image, topic.name) < Number.POSITIVE_INFINITY;
-  const search = { feeds, selection, count, growth, skipsCache, signal, charge, blocksLeft: blocksPerTurn(selection) };
+  const skipsCache = cacheAgeMaxMs(feeds.upstreams.image, topic.name) < Number.POSITIVE_INFINITY;
+  const search = { feeds, selection, count, skipsCache, signal, charge, blocksLeft: blocksPerTurn(selection) };
   let newest: (Found & { readonly index: number })[] = [];
-  for (const [index, { start, end }] of ranges.entries()) {
-    const length = Math.max(count, Math.ceil((end - start) * share));
-    const found = await lastIn(search, logs[index] as Log, { start: Math.max(start, end - length), end });
+  for (const [index, range] of ranges.entries()) {
+    const found = await lastIn(search, logs[index] as Log, range);
     // A new leader's clock may be behind, but a partition's records count in their order.
     let appendTimeMs = Number.POSITIVE_INFINITY;
     for (const each of found.reverse()) {
@@ -56,16 +46,12 @@ export async function scanLast(
   }
   const offsets = ranges.map(({ end }) => end);
   for (const { index, offset } of newest) offsets[index] = offset;
-  return { offsets, isPartial: newest.length < count && share < 1 };
+  return { offsets, isPartial: false };
 }
 
 async function lastIn(search: Search, log: Log, { start, end }: LogRange): Promise<Found[]> {
   let found: Found[] = [];
-  for (
-    let to = end, step = search.count;
-    to > start && found.length < search.count;
-    to -= step, step *= search.growth
-  ) {
+  for (let to = end, step = search.count; to > start && found.length < search.count; to -= step, step *= 2) {
     const older = await scan(search, log, { start: Math.max(start, to - step), end: to });
     found = [...older, ...found].slice(-search.count);
   }
