@@ -4,7 +4,15 @@
  *
  * Such a handler gets only a part of Connect's context: `method`, `signal`, `values`, `timeoutMs` and `requestHeader.get`.
  */
-import { create, type DescMessage, type DescMethod, fromBinary, type Message, type MessageShape, toBinary } from '@bufbuild/protobuf';
+import {
+  create,
+  type DescMessage,
+  type DescMethod,
+  fromBinary,
+  type Message,
+  type MessageShape,
+  toBinary,
+} from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
 import { connectionKey } from '../server/connection.ts';
 import { type RawContext, type RawRoute, type ServiceRoutes, streamsRequests, streamsResponses } from './routes.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { needsOf } from '../../testing/needs.ts';
 import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
+import { needsOf } from '../../testing/needs.ts';
 import { offsetsOf } from '../../testing/queue-harness.ts';
 import { firstUnfinishedOffset, overviewOf, unfinishedOffsets } from '../jobs/overview.ts';
 import { rankOf } from '../scheduling/order.ts';

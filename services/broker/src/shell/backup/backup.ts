@@ -23,7 +23,6 @@ import {
   isBackupBehind,
   isDomainError,
   type Logger,
-  type Offset,
   type Random,
   SupervisedTask,
   type Timers,

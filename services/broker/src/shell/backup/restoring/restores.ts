@@ -5,7 +5,6 @@
  */
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { type GetRestoreResponseSchema, RestoreState } from '@fleetmq/gen/client/backup';
 import { backupRestoreIdOf } from '@fleetmq/metadata';
 import {
