@@ -10,7 +10,7 @@
  * These rules keep callers that read slowly, or not at all, from harming the others:
  *
  * - The last quarter of the limit is for small messages, and a connection's responses start small and grow as it reads them.
- * - When the limit is reached, the messages that are waiting for their clients move to `SpareMemory`, where they are never evicted.
+ * - When the limit is reached, the messages that are waiting for their clients move to `SpareMemory`, where no other connection evicts them.
  * - A claim that still finds no capacity evicts the oldest messages of which nothing has been read for `patienceMs`. If its own
  *   connection has unread messages too, it is twice as patient, so that slow readers delay each other instead of resetting each other.
  * - Connections that have read a response wait first. Of the others, the newest and the oldest alternate, so that a crowd which
