@@ -109,7 +109,7 @@ export const movedSections: MovedSections = {
     queryrecord: 'client/queries.md#queryrecord',
     eventfeed: 'client/queries.md#eventfeed',
     admin: 'client/admin.md#admin',
-    admintopics: 'client/admin.md#admintopics',
+    admintopics: 'client/admin.md#topics',
     groups: 'client/admin.md#groups',
     schemas: 'client/admin.md#schemas',
     transactions: 'client/admin.md#transactions',

@@ -180,7 +180,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'reference/commands#topic': 'create, list, describe or delete a topic, topic size',
   'reference/commands#user': 'create or delete a user, revoke access',
   'reference/commands#dev': 'run locally, local development',
-  'reference/client/admin#admintopics': 'create or delete a topic programmatically',
+  'reference/client/admin#topics': 'create or delete a topic programmatically',
   'reference/rpcs': 'curl, missing required header Connect-Protocol-Version',
   'reference/end-users#ending-a-token': 'revoke a leaked or stolen API token',
   'reference/queues#limits': 'maximum queue size, how many jobs',
