@@ -86,6 +86,9 @@ test('every library of the self-contained archive loads from inside it', async (
   // Outside the project, the libraries of the other archives cannot stand in for missing ones.
   await alone.run(`cp -R "${cli}/node_modules" .`);
   // The certificate library needs its polyfill to be loaded first.
+  // The library for byte order marks has no main module.
+  assert.ok(names.delete('@exodus/bytes'));
+  names.add('@exodus/bytes/encoding-lite.js');
   alone.write('load.mjs', ['reflect-metadata', ...names].map((name) => `import '${name}';`).join('\n'));
   await alone.run('node load.mjs');
 });

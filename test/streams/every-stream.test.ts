@@ -325,8 +325,8 @@ describe('a quiet stream keeps nothing of what it has read or sent', () => {
     await row.act(place, markOf('old').padEnd(bytes, '.'), []);
     const streams = await open(row, place);
     await pass(row, place, streams, 'large', bytes);
-    // The encodings that all streams share are dropped after this time.
-    cluster.fleet.clock.advance(1_000);
+    // The encodings that all streams share are dropped at the second check that finds them unused.
+    for (const ms of [1_000, 1_000]) cluster.fleet.clock.advance(ms);
     const whileOpen = await usedBytes();
     const ports = streams.map(({ localPort }) => localPort);
     assert.ok(ports.every((port) => connectedPorts.has(port)));

@@ -45,7 +45,7 @@ import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
 import { defaultOptions, ownOptionsOf } from './method-options.ts';
 import { withResetReason } from './reset-reason.ts';
-import { sendResponse } from './send-response.ts';
+import { sendResponse, withWholeBody } from './send-response.ts';
 import { serverStreamHandler } from './server-stream.ts';
 import { withTruncationCheck } from './truncated-request.ts';
 import { type FastPath, unaryHandler } from './unary.ts';
@@ -147,6 +147,7 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
     const universal = universalRequestFromNodeRequest(request, response, undefined, values);
     const signal = withResetReason(universal.signal, request);
     handler({ ...universal, signal, body: requestBody(request, response) })
+      .then((answer) => (handler.method.methodKind === 'unary' ? withWholeBody(answer) : answer))
       .then((answer) => {
         const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
         if (refusal === undefined) return sendResponse(answer, response, values, parts.environment);

@@ -68,6 +68,19 @@ export async function sendResponse(
   }
 }
 
+/**
+ * The library produces a body with a chain of generators, each of which keeps its copy of the message until the next chunk is
+ * requested. The budget counts only one copy, so a unary response runs them to their end before it is written.
+ */
+export function withWholeBody(answer: UniversalServerResponse): UniversalServerResponse {
+  const { body } = answer;
+  if (body === undefined) return answer;
+  async function* whole(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    yield* await Array.fromAsync(chunks);
+  }
+  return { ...answer, body: whole(body) };
+}
+
 /** Replaces a response of which nothing was sent. In every protocol but unary Connect, a client would see only an HTTP status. */
 function sendRefusal(error: DomainError, { header }: UniversalServerResponse, response: Response): void {
   const contentType = header?.get('content-type') ?? '';

@@ -36,7 +36,7 @@ export const listenerSettings = {
       max: '4 GiB',
     })
     .describe(
-      'Memory for responses that clients have not read. Further reads wait for it. Responses that cannot wait may use as much again, and those of slow clients another four times as much, if the process can spare it.',
+      'Memory for responses that clients have not read. Further reads wait for it. Responses that cannot wait may use as much again, and those of slow clients twice as much on top, if the process can spare it.',
     ),
   'answer-patience-ms': setting
     .duration({ default: '5s', min: '100ms', max: '1h' })

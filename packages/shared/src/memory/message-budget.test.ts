@@ -75,6 +75,18 @@ test('a message that cannot wait is refused only at twice the limit, and a reser
   assert.equal(budget.bytes, 37 * mib + 100 * kib);
 });
 
+test('a message that cannot wait evicts sooner than one that can', async () => {
+  const { budget, send, pass, evicted } = start();
+  for (let count = 0; count < 28; count++) {
+    const claim = budget.claim({});
+    claim.watch({ giveUp: () => evicted.push(count) });
+    assert.ok(claim.hold([new Uint8Array(mib)]));
+  }
+  await pass(1_000);
+  assert.deepEqual([send('read', mib), evicted], [undefined, []]);
+  assert.deepEqual([budget.claim({}).hold([new Uint8Array(mib)]), evicted], [true, [0]]);
+});
+
 test('one large message takes nothing from the others, and the next waits for it', async () => {
   const { send, wait, fill, pass, granted, evicted } = start();
   const connection = {};
@@ -117,7 +129,7 @@ test('a slow reader waits twice as long before it evicts', async () => {
 
 test('slow clients neither delay others nor are evicted while the process has memory to spare', async () => {
   const { budget, fill, send, pass, evicted } = start(new MemoryBudget());
-  for (let round = 1; round <= 6; round++) {
+  for (let round = 1; round <= 3; round++) {
     assert.ok(fill().every(Boolean));
     assert.equal(send('in the same burst', 3 * mib), undefined);
     assert.equal(budget.bytes, round * 12 * mib);
@@ -137,7 +149,7 @@ test('a crowd that does not read cannot displace a slow reader that was there be
     assert.ok(message);
     await pass(6_000);
     while (send('crowd', 3 * mib));
-    assert.ok(budget.bytes <= 5 * budget.bytesMax);
+    assert.ok(budget.bytes <= 3 * budget.bytesMax);
   }
   assert.deepEqual([...new Set(evicted)], ['crowd']);
 });
@@ -146,7 +158,7 @@ test('spare memory is given back when the process needs it, but not from a messa
   const memoryBudget = new MemoryBudget();
   const { budget, fill, pass, time, evicted } = start(memoryBudget);
   const messages = [];
-  for (let round = 0; round < 4; round++) {
+  for (let round = 0; round < 3; round++) {
     messages.push(...fill());
     await pass(6_000);
   }
@@ -154,7 +166,7 @@ test('spare memory is given back when the process needs it, but not from a messa
   read.recipient.readAtMs = time.clock.monotonicMs();
   memoryBudget.totalBytes = 0;
   memoryBudget.shrinkCaches();
-  assert.deepEqual([budget.bytes, evicted.length, read.bytes], [18 * mib, 10, 3 * mib]);
+  assert.deepEqual([budget.bytes, evicted.length, read.bytes], [15 * mib, 7, 3 * mib]);
 });
 
 test('known readers wait first, then the oldest and the newest alternate, and nobody passes them', async () => {
@@ -174,6 +186,18 @@ test('known readers wait first, then the oldest and the newest alternate, and no
     await pass(0);
   }
   assert.deepEqual(granted, ['0 left', 'known', '1', '4', '2']);
+});
+
+test('a call is as new as its claim, however late it starts to wait', async () => {
+  const { budget, wait, fill, pass, granted } = start();
+  const unread = fill();
+  const crowd = Array.from({ length: 10 }, () => budget.claim({}));
+  for (const claim of crowd.slice(0, 5)) void claim.wait(3 * mib, never);
+  wait('later caller', 3 * mib);
+  for (const claim of crowd.slice(5)) void claim.wait(3 * mib, never);
+  for (const claim of unread.slice(0, 2)) claim.release();
+  await pass(0);
+  assert.deepEqual(granted, ['later caller']);
 });
 
 test('a reservation that nobody uses lapses without ending a call', async () => {
@@ -233,7 +257,7 @@ test('in any order of calls, the memory stays within its limits, and every waite
         claim.watch({});
         await pass(ms);
         assert.ok(budget.bytes <= claims.reduce((sum, each) => sum + each.bytes, 0));
-        assert.ok(budget.bytes <= (hasSpare ? 6 : 2) * budget.bytesMax + 48 * mib);
+        assert.ok(budget.bytes <= (hasSpare ? 4 : 2) * budget.bytesMax + 48 * mib);
       }
       for (let round = 0; round < 24 && waiting.size > 0; round++) await pass(10_000);
       assert.equal(waiting.size, 0);

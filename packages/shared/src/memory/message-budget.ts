@@ -87,6 +87,8 @@ interface Ledger {
 
 class Entry implements Claim {
   readonly connection: Connection;
+  /** Later claims have higher numbers. */
+  readonly number: number;
   spans: readonly Span[] = [];
   bytes = 0;
   /** The part of `bytes` that no earlier claim had. */
@@ -96,7 +98,8 @@ class Entry implements Claim {
   recipient: Recipient | undefined;
   readonly #ledger: Ledger;
 
-  constructor(ledger: Ledger, connection: Connection) {
+  constructor(ledger: Ledger, connection: Connection, number: number) {
+    this.number = number;
     this.#ledger = ledger;
     this.connection = connection;
   }
@@ -139,8 +142,9 @@ const smallBytesMax = 160 * 1024;
 const allowanceGrowth = 4;
 /** A large record may be broadcast in several encodings at once. */
 const heldLargeBytes = 48 * 1024 * 1024;
-/** A multiple of `patienceMs`. */
+/** Multiples of `patienceMs`. A message that cannot wait evicts sooner, because its own call would fail otherwise. */
 const longPatience = 2;
+const heldPatience = 1 / 5;
 const checksPerPatience = 50;
 
 export class MessageBudget {
@@ -163,6 +167,7 @@ export class MessageBudget {
     hold: (entry, buffers) => this.#hold(entry, spansOf(buffers)),
     release: (entry, wasRead) => this.#release(entry, wasRead),
   };
+  #claimCount = 0;
   #prefersNewest = false;
   #dividesAtMs = 0;
   #check: { readonly timer: Timer; readonly delayMs: number } | undefined;
@@ -185,7 +190,7 @@ export class MessageBudget {
 
   /** `owner` is the caller's connection, or any object that stands for it. */
   claim(owner: object): Claim {
-    return new Entry(this.#ledger, this.#connectionOf(owner));
+    return new Entry(this.#ledger, this.#connectionOf(owner), this.#claimCount++);
   }
 
   /** Returns how large a connection's next response should be. Responses shrink as the memory fills, so that few have to wait. */
@@ -224,7 +229,7 @@ export class MessageBudget {
     if (grows && this.#blocked.has(sizeClassOf(bytes))) return 'total';
     const before = entry.spans;
     this.#count(entry, [spanOf(bytes)]);
-    const shortage = grows ? this.#makeCapacity(entry, () => this.#shortageOfReserved(entry)) : undefined;
+    const shortage = grows ? this.#makeCapacity(entry, () => this.#shortageOfReserved(entry), 1) : undefined;
     if (shortage !== undefined) this.#count(entry, before);
     if (!grows && this.#waiters.size > 0) this.#checkAfter(0);
     return shortage;
@@ -241,7 +246,8 @@ export class MessageBudget {
   #hold(entry: Entry, spans: readonly Span[]): boolean {
     const wasAdmitted = entry.bytes > 0;
     this.#count(entry, spans);
-    if (wasAdmitted || this.#makeCapacity(entry, () => this.#shortageOfHeld(entry)) === undefined) return true;
+    if (wasAdmitted || this.#makeCapacity(entry, () => this.#shortageOfHeld(entry), heldPatience) === undefined)
+      return true;
     this.#count(entry, []);
     return false;
   }
@@ -259,7 +265,7 @@ export class MessageBudget {
   }
 
   /** Moves or evicts other claims while `shortageOf` reports a shortage. Returns the one that remains. */
-  #makeCapacity(entry: Entry, shortageOf: () => Shortage | undefined): Shortage | undefined {
+  #makeCapacity(entry: Entry, shortageOf: () => Shortage | undefined, patience: number): Shortage | undefined {
     if (shortageOf() === undefined) return undefined;
     this.#divideIfDue();
     const shortage = shortageOf();
@@ -268,7 +274,7 @@ export class MessageBudget {
     const isSlowItself = connection.bytes - entry.addedBytes > smallBytesMax;
     const helps = (other: Entry): boolean =>
       other !== entry && (shortage === 'total' ? !other.isSpare : other.connection === connection);
-    this.#evictUntil(() => shortageOf() === undefined, isSlowItself ? longPatience : 1, helps);
+    this.#evictUntil(() => shortageOf() === undefined, isSlowItself ? longPatience : patience, helps);
     return shortageOf();
   }
 
@@ -320,7 +326,7 @@ export class MessageBudget {
       if (nowMs - entry.sinceMs < factor * patienceMs) return false;
       const { recipient, sinceMs } = entry;
       const unreadMs = nowMs - Math.max(sinceMs, recipient?.readAtMs ?? sinceMs);
-      if (!helps(entry) || unreadMs < Math.max(factor, patienceFor(entry)) * patienceMs) continue;
+      if (!helps(entry) || unreadMs < (needsLongPatience(entry) ? longPatience : factor) * patienceMs) continue;
       this.#release(entry, false);
       if (recipient !== undefined) this.#endCall(recipient);
       if (isEnough()) return true;
@@ -376,6 +382,8 @@ export class MessageBudget {
   *#waitersInOrder(): Generator<Waiter> {
     const all = [...this.#waiters];
     const unknown = all.filter((waiter) => !hasRead(waiter));
+    // The calls of a crowd may start to wait long after they have arrived, and must not count as new then.
+    unknown.sort((left, right) => left.entry.number - right.entry.number);
     yield* all.filter(hasRead);
     let [oldest, newest] = [0, unknown.length - 1];
     while (oldest <= newest) yield unknown[this.#prefersNewest ? newest-- : oldest++] as Waiter;
@@ -420,8 +428,8 @@ function hasRead({ entry }: Waiter): boolean {
   return entry.connection.allowanceBytes > firstAllowanceBytes;
 }
 
-function patienceFor({ recipient, bytes }: Entry): number {
-  return recipient === undefined || sizeClassOf(bytes) === 'large' ? longPatience : 1;
+function needsLongPatience({ recipient, bytes }: Entry): boolean {
+  return recipient === undefined || sizeClassOf(bytes) === 'large';
 }
 
 function notTaken(): DomainError {

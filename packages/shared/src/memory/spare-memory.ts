@@ -16,8 +16,8 @@ export interface SpareSource {
   readonly use: MemoryUseName;
 }
 
-/** A multiple of the limit that it relieves. */
-const sizeFactor = 4;
+/** A multiple of the limit that it relieves. The Connect library keeps up to two more copies of a response until it has been sent. */
+const sizeFactor = 2;
 
 export class SpareMemory {
   readonly buffers: CountedBuffers = new CountedBuffers();

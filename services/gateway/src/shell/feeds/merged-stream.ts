@@ -50,7 +50,7 @@ const linger = { baseMs: 20, perFeedMs: 1, maxMs: 500 };
 /** A waiting response of this size costs less than its feed does. */
 const uncountedBytes = 2_048;
 /** A larger response is counted before the transport gets it, where a refusal would end the whole stream. */
-const pushedBytesMax = 64 * 1024;
+const countedEarlyBytes = 64 * 1024;
 const streamEnded = new DomainError('CANCELLED', 'the stream of feeds has ended');
 const done: IteratorResult<RawMessage> = { done: true, value: undefined };
 
@@ -130,8 +130,7 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
 
   /** `isNews` says whether a long poll should end soon. Throws LIMIT_EXCEEDED if the response has to wait, and finds no memory. */
   send(message: RawMessage, isNews: boolean, onLeft?: OnLeft): Sending {
-    const mayPush = this.#resume !== undefined && sizeOf(message) <= pushedBytesMax;
-    const sending = mayPush && this.#push?.(message, onLeft) === true ? undefined : this.#enqueue(message, onLeft);
+    const sending = this.#tryPush(message, onLeft) ? undefined : this.#enqueue(message, onLeft);
     if (isNews) this.#noteNews();
     return sending;
   }
@@ -198,6 +197,15 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
     }
     this.#hasStartedAll = true;
     if (this.#hasNews && this.#lingerMs !== undefined) this.endAfter(this.#lingerMs);
+  }
+
+  #tryPush(message: RawMessage, onLeft: OnLeft | undefined): boolean {
+    if (this.#resume === undefined || this.#push === undefined) return false;
+    const claim = sizeOf(message) > countedEarlyBytes ? this.#hold(message) : undefined;
+    if (claim !== undefined) this.#context.adopt(claim);
+    const isPushed = this.#push(message, onLeft);
+    if (!isPushed) claim?.release();
+    return isPushed;
   }
 
   /** Resolves when the transport has taken the message and has capacity again, or the stream has ended. */
