@@ -90,15 +90,19 @@ const whenNothingIsUnread = (server) =>
  * Adds callers until their responses exceed the server's memory, or 200 if that would take thousands. `arrive` adds one, and
  * resolves once its response has begun. Most arrive in small waves, because a limit on calls in progress would refuse a burst and
  * so hide what finished calls leave behind. The last 100 arrive together, as do all that remain once the server makes a wave wait.
+ * It resolves when those have begun too, or the memory for responses is full.
  */
-async function gather(responseBytes, arrive) {
+async function gather(server, responseBytes, arrive) {
+  let unbegun = 0;
   const wave = (count) => {
-    const begun = Promise.all(Array.from({ length: count }, arrive));
+    unbegun += count;
+    const begun = Promise.all(Array.from({ length: count }, () => arrive().then(() => unbegun--)));
     return Promise.race([begun.then(() => true), sleep(700, false, { ref: false })]);
   };
   let left = responseBytes < mib / 2 ? 100 : Math.ceil(limitBytes / responseBytes);
   for (let isServed = true; isServed && left > 0; left -= 5) isServed = await wave(5);
   await wave(Math.max(0, left) + 100);
+  await waitFor('the crowd', async () => unbegun === 0 || (await server.waitingReads()) > 0, patiently);
 }
 
 /** `crowd` adds callers that do not read to a stack, and `readLarge` is the caller that does. */
@@ -123,7 +127,7 @@ function testCrowd(row, { filler = 'random text', callsPerConnection = 1, ...sty
     let count = 0;
     let session = null;
     const crowd = (callers) =>
-      gather(responseBytes, () => {
+      gather(place.server, responseBytes, () => {
         if (callsPerConnection > 1 && (count++ % callsPerConnection === 0 || session.closed || session.destroyed))
           session = http2.connect(place.url, { maxSessionMemory: 1_000 }).on('error', () => undefined);
         return callers.use(start(row, place, { ...style, session, reader: neverRead })).begun;
@@ -189,7 +193,7 @@ describe('the server stays up and serves others while hundreds of callers do not
     const place = await placeFor(history);
     const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: mib }];
     const crowd = (callers) =>
-      gather(history.bytes, async () => {
+      gather(place.server, history.bytes, async () => {
         const { socket, send, closed } = callers.use(await connectWire(place.url));
         socket.pause();
         // The kernel's buffers take the first few responses.

@@ -36,6 +36,7 @@ export async function startServer({ limitBytes = undefined, flags = [] } = {}) {
     url,
     isUp: () => isUp,
     unreadBytes: () => sumMetric(gateway.listeners.ops.port, 'fleetmq_gateway_answer_bytes'),
+    waitingReads: () => sumMetric(gateway.listeners.ops.port, 'fleetmq_gateway_waiting_reads'),
     /** Anonymous memory, which the kernel cannot reclaim. */
     usedBytes: () =>
       1024 * Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1] ?? 0),
