@@ -24,7 +24,7 @@ type Request = Parameters<Next>[0];
 const admittedKey = createContextKey<Call | undefined>(undefined);
 /** The listener's call, once the handler runs in it. */
 export const callKey = createContextKey<Call | undefined>(undefined);
-/** The memory of a unary response, which the router frees. It is absent if another router serves the call. */
+/** The memory of a unary response, which the router frees. */
 export const reservedKey = createContextKey<{ claim?: Claim | undefined } | undefined>(undefined);
 /** Resets the request's stream, or closes its HTTP/1.1 connection. */
 export const abandonKey = createContextKey<(() => void) | undefined>(undefined);

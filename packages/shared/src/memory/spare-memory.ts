@@ -16,7 +16,7 @@ export interface SpareSource {
   readonly use: MemoryUseName;
 }
 
-/** A multiple of the limit that it relieves. The Connect library keeps up to two more copies of a response until it has been sent. */
+/** A multiple of the limit that it relieves. With four, a crowd that did not read took a server of 512 MiB past its limit. */
 const sizeFactor = 2;
 
 export class SpareMemory {

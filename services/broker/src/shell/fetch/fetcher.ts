@@ -9,7 +9,6 @@
 
 import type { EndedTransaction, ReadAnswer, ReadRequest } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
-import { ordinaryBytesMax } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { Rights } from '@fleetmq/security';
 import { isScoped } from '@fleetmq/security';
@@ -53,7 +52,7 @@ import { EndCheck, type EndCheckOptions } from './end-check.ts';
 import { mayHaveErased, pendingErasures, withoutErased } from './erased-records.ts';
 import type { BatchInflater } from './inflater.ts';
 import { endOfFrames, needsInflation } from './stored-codecs.ts';
-import { extentOf, type LogRead, offsetForTime, readRecent, readWhole } from './whole-log.ts';
+import { extentOf, type LogRead, mayFindLarge, offsetForTime, readRecent, readWhole } from './whole-log.ts';
 
 export interface FetcherOptions extends EndCheckOptions {
   readonly partitions: Partitions;
@@ -197,6 +196,7 @@ export class Fetcher {
     context: ReadContext,
     refusal: Refusal,
   ): Promise<ReadPass> {
+    const { partitions } = this.#options;
     const answers: PartitionAnswer[] = [];
     const grownBytesMax = Math.max(bytesMax, clientFetchBounds.bytesMax);
     let left = bytesMax;
@@ -207,7 +207,8 @@ export class Fetcher {
       const wanted = ask.maxBytes === 0 ? left : Math.min(left, ask.maxBytes);
       const reading = this.read(ask, mustFit ? wanted : Math.max(1, wanted), context, mustFit);
       // Otherwise, the reservations of the reads that wait for their turn would leave no memory for the one that has it.
-      if (reading instanceof Promise && this.#mayFindLarge(ask.target)) claim.reserve(Math.min(bytes, claim.bytes));
+      if (reading instanceof Promise && mayFindLarge(partitions.byName(ask.target.topic, ask.target.partition)))
+        claim.reserve(Math.min(bytes, claim.bytes));
       let answer = reading instanceof Promise ? await reading : reading;
       // A batch that fitted as stored may have grown. The response is then full, so no more is decompressed in vain.
       if (mustFit && answer.batches.length > 0 && bytes + answer.batches.length > grownBytesMax) {
@@ -466,13 +467,8 @@ export class Fetcher {
 
   #readStored(replica: Replica, request: ReadRequest, context: ReadContext): Promise<LogRead> {
     const read = (): Promise<LogRead> => readWhole(this.#options.remoteReader, replica, request, context);
-    if (!allowsLarge(replica)) return read();
+    if (!mayFindLarge(replica)) return read();
     return this.#passes.lend(() => this.#largeReads.run(read, context.holder, context.signal), context.holder);
-  }
-
-  #mayFindLarge({ topic, partition }: TopicPartitionName): boolean {
-    const replica = this.#options.partitions.byName(topic, partition);
-    return replica !== undefined && allowsLarge(replica);
   }
 
   #withoutAborted(read: ReadAnswer, aborted: readonly EndedTransaction[]): ReadAnswer {
@@ -507,10 +503,6 @@ export interface Located {
   /** The record's timestamp, if it was looked up by time. */
   readonly timestampMs: number | undefined;
   readonly leaderEpoch: number;
-}
-
-function allowsLarge({ config }: Replica): boolean {
-  return config.maxMessageBytes > ordinaryBytesMax;
 }
 
 function responseBufferFull({ bytes }: MessageBudget): DomainError {

@@ -2,8 +2,10 @@
  * Reads a leader's remote and local logs as one. Records can leave the disk during a read, and the local log then forgets
  * their aborted transactions too, so such a read is repeated from the store.
  */
+
 import type { EndedTransaction, PartitionLog, ReadAnswer, ReadRequest, TimeAnswer } from '@fleetmq/log';
 import { hasRemoteRecords } from '@fleetmq/metadata';
+import { ordinaryBytesMax } from '@fleetmq/record';
 import { type DomainError, isDomainError, type Offset } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';
 import type { Loading } from '../tiering/read-cache.ts';
@@ -110,4 +112,9 @@ function hasLeftDisk(replica: Replica, log: PartitionLog, offset: number): boole
   return (
     offset >= replica.startOffset || (replica.state.leader === undefined && replica.config.localRetention !== undefined)
   );
+}
+
+/** Whether a read of this replica may find a large record. Few such reads run at once. */
+export function mayFindLarge(replica: Replica | undefined): boolean {
+  return replica !== undefined && replica.config.maxMessageBytes > ordinaryBytesMax;
 }

@@ -4,7 +4,7 @@
  */
 import { type LookupResult, lookUp } from '@fleetmq/log';
 import type { MetadataImage } from '@fleetmq/metadata';
-import { ordinaryBytesMax, UnreadableFrameError } from '@fleetmq/record';
+import { UnreadableFrameError } from '@fleetmq/record';
 import {
   type Clock,
   DomainError,
@@ -19,7 +19,7 @@ import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { assertServable, BehindEnd, readableFrom } from '../../domain/fetch.ts';
 import type { Continuation, KeyLookup, RangeRequest, RangeResult } from '../../wire/keys.ts';
 import { EndCheck, type EndCheckOptions } from '../fetch/end-check.ts';
-import { extentOf } from '../fetch/whole-log.ts';
+import { extentOf, mayFindLarge } from '../fetch/whole-log.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import { CallBudget } from './call-budget.ts';
@@ -68,7 +68,7 @@ export class KeyLookups {
   #mayFindLarge({ topicId, ranges: [first] }: KeyLookup): boolean {
     const { image, partitions } = this.#options;
     const replica = partitions.byName(image.topicById(topicId as TopicId)?.name ?? '', first?.partition ?? 0);
-    return replica !== undefined && replica.config.maxMessageBytes > ordinaryBytesMax;
+    return mayFindLarge(replica);
   }
 
   async #lookUpRanges(lookup: KeyLookup, signal: AbortSignal | undefined): Promise<RangeResult[]> {
