@@ -9,7 +9,7 @@ const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src
 /** What `.ci/run` adds to `npm test`, as directories or as files without `.test.ts`. This list outranks the next one. */
 export const extendedTests: readonly string[] = [
   // The stored data of every release, and today's nodes and clients with the last one.
-  'test/releases/{backups,changed,expiry,invited,large,load-checkpoints,low-levels,parked,pruned,releases,restored,rewritten,secured,servers,spilled,stored-formats,with-store}',
+  'test/releases/{backups,changed,expiry,invited,large,load-checkpoints,migration,parked,pruned,releases,restored,rewritten,secured,servers,spilled,stored-formats,with-store}',
   'test/releases/{previous-release,upgrade}',
   // The end-to-end tests that ARCHITECTURE.md's table of features names, unless `npm test` has them.
   'test/client/proxy-outages',
@@ -120,7 +120,7 @@ export const fullTests: readonly string[] = [
   'test/groups/{group-run,group-subscribe}',
   'test/health/{console,host,nodes,operator-slips,queues}',
   'test/kafka/{append-time,closed-connections,fetch,gateways,import-cutover,import-logins,import-space,monitoring,protocol,read-ahead,topics,transactions}',
-  'test/large-records/{clients,level,memory,storage}',
+  'test/large-records/{clients,memory,storage}',
   'test/load/{load-grpc,load-security}',
   'test/messages/idle',
   'test/metrics/label-limits',

@@ -4,7 +4,6 @@ import { clientPages } from './client.ts';
 import { commandsPage } from './commands.ts';
 import { conditionsPage } from './conditions.ts';
 import { errorsPage } from './errors.ts';
-import { featureLevelsPage } from './feature-levels.ts';
 import { metricsPage } from './metrics.ts';
 import { queueOptionsModule } from './queue-options.ts';
 import { rpcPages } from './rpcs.ts';
@@ -19,7 +18,6 @@ export const referencePages: Readonly<Record<string, () => string | Promise<stri
   'docs/reference/commands.md': commandsPage,
   'docs/reference/conditions.md': conditionsPage,
   'docs/reference/errors.md': errorsPage,
-  'docs/reference/feature-levels.md': featureLevelsPage,
   'docs/reference/metrics.md': metricsPage,
   'docs/reference/settings.md': settingsPage,
   ...rpcPages,

@@ -12,7 +12,7 @@ import {
 import { capitalized, code, page, table, withRelativeLinks } from './markdown.ts';
 
 const introduction = `This page lists the settings of topics and queues. The [topic reference](topics.md) shows how to change them and how they work together,
-and [Configuration](../operating/configuration.md) has the settings of the servers. *Level* is the \`metadata.version\` that a cluster needs to store a setting.`;
+and [Configuration](../operating/configuration.md) has the settings of the servers.`;
 
 const queuesIntroduction = `Only a queue can have these settings, and they have no cluster-wide defaults. The option is that of \`admin.queues.create\` and \`configure\`,
 and the flag is that of \`fleetmq queue create\` and \`config\`.`;
@@ -34,10 +34,10 @@ export function topicSettingsPage(): string {
   return page('Topic settings', 'packages/metadata/src/{topic,queue,kafka}-settings.ts', [
     introduction,
     '## Topics',
-    table(['Setting', 'Default', 'Level', 'Description'], topicRows),
+    table(['Setting', 'Default', 'Description'], topicRows),
     '## Queues',
     `${queuesIntroduction} ${offSentence()}`,
-    table(['Setting', 'Option and flag', 'Default', 'Level', 'Description'], queueRows),
+    table(['Setting', 'Option and flag', 'Default', 'Description'], queueRows),
     '## Settings from Kafka',
     kafkaIntroduction,
     table(["Kafka's setting", 'In FleetMQ'], kafkaRows()),
@@ -46,7 +46,7 @@ export function topicSettingsPage(): string {
 
 function settingCells(setting: TopicSetting): string[] {
   const scope = setting.isPerTopic ? ' It has no cluster-wide default.' : '';
-  return [defaultCell(setting), String(setting.level ?? 1), withRelativeLinks(fullDescription(setting)) + scope];
+  return [defaultCell(setting), withRelativeLinks(fullDescription(setting)) + scope];
 }
 
 function defaultCell({ kind, defaultValue }: TopicSetting): string {

@@ -1,19 +1,13 @@
 /** The console's Queues screens, on a secured cluster. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempDisposableSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { codec, headerText, NonRetriableError, PostponeError } from '@fleetmq/client';
 import { ListJobsResponseSchema } from '@fleetmq/gen/client/queue';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
-import { settings as releaseSettings } from '../releases/testing/contents.ts';
-import { releases, unpack } from '../releases/testing/release.ts';
 import { ConsoleTab, columns, phone } from './testing/console-tab.ts';
 
 const hostile = '<img src=x onerror=alert(1)>\u202e';
@@ -315,36 +309,5 @@ describe("the console's queues", needsChromium, () => {
       route.request().postData().includes('broken') ? route.fulfill({ status: 404 }) : route.continue(),
     );
     await tab.seesRows('Queues', columns(0, 1, 2), ['broken Unavailable –', 'working Active 0']);
-  });
-
-  test('a cluster with the data of an earlier release offers queues once it is upgraded', async () => {
-    using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-console-'));
-    unpack(
-      releases().find(({ version }) => version === '0.2.0'),
-      directory.path,
-    );
-    const storage = { folder: directory.path };
-    await using old = await startFleet({ controllers: 1, brokers: 1, storage, settings: releaseSettings });
-    const other = await ConsoleTab.open(tab.page.context().browser(), old.url);
-    await other.go('queues');
-    await other.sees(/does not support queues yet/);
-    await other.sees('fleetmq cluster upgrade');
-    await old.client.admin.features.update({ levels: { 'metadata.version': 16 } });
-    await other.sees('No queues yet');
-
-    await other.click('Create queue');
-    await other.fill({ Name: 'early' });
-    await other.submit('Create', 'No unfinished jobs');
-    await other.click('Add job');
-    await other.submit('Add', 'Added job 0:0.');
-    await other.click('Find job');
-    await other.fill({ Job: '0:0', 'Find by': ['Position'] });
-    await other.submit('Find', /^Job 0:0$/);
-    await other.click('Close');
-    assert.match(await commandsFor(old.url).succeed(['queue', 'show', 'early', '0']), /^state +waiting/m);
-    await other.click('Schedules', 'link');
-    await other.sees('does not support schedules yet');
-    await old.client.admin.features.update();
-    await other.sees('No schedules');
   });
 });

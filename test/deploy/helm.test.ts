@@ -254,16 +254,6 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     }
   });
 
-  test('leaves the ConfigMaps alone that pods of earlier charts mount', () => {
-    const names = render()
-      .filter(({ kind }) => kind === 'ConfigMap')
-      .map(({ metadata }) => metadata.name);
-    assert.deepEqual(
-      names,
-      ['controller', 'broker', 'gateway'].map((role) => `mq-fleetmq-${role}-current`),
-    );
-  });
-
   test('checks only upgrades, in a Job that no Service selects, and that can be turned off', () => {
     const manifests = render();
     const { metadata, spec } = checkOf(manifests);

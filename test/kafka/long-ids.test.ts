@@ -15,8 +15,6 @@ import {
 } from '@fleetmq/kafka/messages';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
-import { settings as releaseSettings } from '../releases/testing/contents.ts';
-import { releases, unpack } from '../releases/testing/release.ts';
 import { connectWire, errorOf } from './testing/wire-client.ts';
 
 const topics = [{ name: 'events', partitions: [{ partitionIndex: 0, committedOffset: 1n }] }];
@@ -30,25 +28,14 @@ async function errorsFor(kafka, id) {
   return [errorOf(committed.topics[0].partitions[0]), errorOf(await initialize(kafka, id))];
 }
 
-test('long IDs need metadata.version 24, and may then have 1,024 bytes', async () => {
-  using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-level-'));
-  const release = releases().find(({ version }) => version === '0.2.0');
-  unpack(release, directory.path);
-  const storage = { folder: directory.path };
-  await using fleet = await startFleet({ controllers: 1, brokers: 1, storage, settings: releaseSettings });
-  const { admin } = fleet.client;
-  await admin.features.update({ levels: { 'metadata.version': 23 } });
-  await admin.topics.create('events', { partitions: 1 });
+test('an ID may have 1,024 bytes', async () => {
+  await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { events: { partitions: 1 } } });
   using kafka = await connectWire(fleet.url);
   const refused = ['INVALID_GROUP_ID', 'INVALID_REQUEST'];
   const untilAccepted = (id) =>
     waitFor('both coordinators', async () => (await errorsFor(kafka, id)).join() === 'NONE,NONE');
 
   await untilAccepted('€'.repeat(249));
-  assert.deepEqual(await errorsFor(kafka, 'x'.repeat(250)), refused);
-  await assert.rejects(admin.groups.describe('x'.repeat(250)), { message: /below metadata.version 24/ });
-
-  await admin.features.update({ levels: { 'metadata.version': 24 } });
   await untilAccepted('x'.repeat(1_024));
   for (const id of ['', 'x'.repeat(1_025), 'ä'.repeat(513)]) assert.deepEqual(await errorsFor(kafka, id), refused);
 });

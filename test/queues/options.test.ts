@@ -1,14 +1,9 @@
 /** Priorities, the options of single jobs, progress, and lookups by ID behind a backlog. */
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { codec, PostponeError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
-import { settings as releaseSettings } from '../releases/testing/contents.ts';
-import { releases, unpack } from '../releases/testing/release.ts';
 import { numbered, startQueue } from './testing/start-queue.ts';
 
 const dayMs = 86_400_000;
@@ -185,51 +180,4 @@ test('a schedule skips while its last job waits, even unread and across a restar
   assert.deepEqual([await waitingAfterADay(), await waitingAfterADay()], [1, 1]);
   assert.deepEqual(await drain(started), ['sync']);
   assert.equal(await waitingAfterADay(), 1);
-});
-
-test('below its feature level, each option is refused instead of ignored, and works after the upgrade', async () => {
-  using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-queues-'));
-  unpack(
-    releases().find(({ version }) => version === '0.2.0'),
-    directory.path,
-  );
-  const storage = { folder: directory.path };
-  await using fleet = await startFleet({ controllers: 1, brokers: 1, storage, settings: releaseSettings });
-  const { admin } = fleet.client;
-  await admin.features.update({ levels: { 'metadata.version': 19 } });
-  await admin.queues.create('q', { keepDeadMs: false });
-  const queue = fleet.client.queue('q');
-  const calls = [{ attempts: 2 }, { delayMs: 31 * dayMs }, { ifPending: 'keep' }, { checkDuplicate: true }]
-    .map((options) => () => queue.add('x', { jobId: 'a', ...options }))
-    .concat(() => queue.schedule('s', { everyMs: dayMs }, 'x', { skipIfPending: true }))
-    .concat(() => admin.queues.configure('q', { keepDeadMs: 0 }));
-  for (const call of calls) await assert.rejects(call(), { code: 'UNSUPPORTED_VERSION', message: /metadata.version/ });
-  assert.equal((await queue.add('x')).offset, 0);
-  await admin.features.update({ levels: { 'metadata.version': 20 } });
-  for (const call of calls) await call();
-
-  const laterCalls = [
-    () => queue.add('x', { jobId: 'a', ifPending: 'replace', maxWaitMs: 1 }),
-    () => admin.queues.configure('q', { keepDeadCount: 1 }),
-    () => admin.queues.create('other', { keepDeadCount: 1 }),
-  ];
-  for (const call of laterCalls)
-    await assert.rejects(call(), { code: 'UNSUPPORTED_VERSION', message: /metadata.version/ });
-  await admin.queues.create('held');
-  await fleet.client.queue('held').add('x');
-  const errors = [];
-  const handler = async (job) => {
-    await job.updateValue('y').catch((error) => errors.push(error));
-    throw new PostponeError('429', { delayMs: dayMs, holdQueue: true });
-  };
-  {
-    await using _ = fleet.client.queue('held').work(handler, { onError: (error) => errors.push(error) });
-    await waitFor('the postponed job', async () => (await admin.queues.describe('held')).delayed === 1);
-  }
-  assert.match(
-    errors.map(({ code, message }) => `${code} ${message}`).join(),
-    /^UNSUPPORTED_VERSION updateValue.*,UNSUPPORTED_VERSION .*holdQueue/,
-  );
-  await admin.features.update({ levels: { 'metadata.version': 21 } });
-  for (const call of laterCalls) await call();
 });

@@ -59,6 +59,9 @@ test('a cluster of an older release is refused until all its nodes are upgraded 
   for (const id of [1, 2, 3]) await fleet.restart('controller', id);
   await untilLogged('broker', 1, refusalOf('broker.1'));
   await untilLogged('gateway', 1, refusalOf('gateway.*'));
+  const logOf = (id) => readFile(fleet.member('controller', id).logFile, 'utf8');
+  const isAwaited = async () => /waits for broker 1: start it/.test((await Promise.all([1, 2, 3].map(logOf))).join());
+  await waitFor('the migration to name the broker', isAwaited, { intervalMs: 200 });
   build = released;
   await assert.rejects(fleet.restart('broker', 1));
 

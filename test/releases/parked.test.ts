@@ -1,4 +1,4 @@
-/** A release's queues of `metadata.version` 21 open intact, at their own level and after an upgrade and a restart. */
+/** A release's queues of `metadata.version` 21 open intact, and also once today's code has stored their state. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NonRetriableError } from '@fleetmq/client/node';
@@ -44,15 +44,13 @@ async function assertEachRuns(client, state) {
 }
 
 for (const { version, parked } of releases().filter((release) => 'parked' in release)) {
-  for (const isUpgraded of [false, true]) {
-    test(`the queues of release ${version}, ${isUpgraded ? 'upgraded' : 'at their level'}`, async (t) => {
+  for (const isRestarted of [false, true]) {
+    test(`the queues of release ${version}, ${isRestarted ? 'after a restart' : 'at their first start'}`, async (t) => {
       using directory = storeDirectory();
       await using fleet = await startFrozen(t, parked, directory.path, { broker: parkedSettings });
       const { client } = fleet;
-      const { queues, features, backup } = client.admin;
-      assert.ok((await features.list())[0].level >= 21);
-      if (isUpgraded) {
-        await features.update();
+      const { queues, backup } = client.admin;
+      if (isRestarted) {
         for (const name of ['parked', 'held', 'debounced', 'overdue']) await queues.describe(name);
         await fleet.broker(1).stop();
         await fleet.broker(1).start();

@@ -1,5 +1,5 @@
 /**
- * Every release's data opens intact in this code: as it is, after a switch to secured mode, and after two years of
+ * Every release's data opens intact in this code: after its migration, after a switch to secured mode, and after two years of
  * maintenance with an upgrade between them.
  */
 import assert from 'node:assert/strict';
@@ -45,8 +45,7 @@ const size = { controllers: 1, brokers: 1 };
 async function prepareSwitch(folder) {
   const { user, password } = await prepareLocalSecurity(folder, size);
   await using open = await startFleet({ ...size, storage: { folder }, settings });
-  const { features, users, acls } = open.client.admin;
-  await features.update();
+  const { users, acls } = open.client.admin;
   await users.set(user, password);
   const everything = { principal: `User:${user}`, operation: 'ALL', resourceName: '*' };
   const types = ['cluster', 'topic', 'group', 'transactional_id'];

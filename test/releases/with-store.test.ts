@@ -23,7 +23,6 @@ for (const { version, withStore } of releases().filter((release) => 'withStore' 
     assert.deepEqual(await valuesOf(client, 'tiered'), tieredValues);
 
     // A cluster that already expires single records continues to.
-    assert.equal((await admin.features.update())[0].note, undefined);
     await age(fleet, 6);
     await client.producer().send('sessions', 'new', { key: 'new' });
     assert.deepEqual(await valuesOf(client, 'sessions'), ['old', 'new']);

@@ -6,7 +6,6 @@ import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { borrowingLevel } from '../../packages/metadata/src/features.ts';
 import { Identity } from '../../services/broker/src/shell/backup/continuity/identity.ts';
 import { Archive } from '../../services/broker/src/shell/store/archive.ts';
 import { DirectoryStore } from '../../services/broker/src/stores/directory-store.ts';
@@ -346,15 +345,6 @@ test('a restore that ends before a commit hides its records in the store too', a
   });
   assert.equal((await restore(fleet.client, { topic: 'mixed' })).state, 'done');
   assert.deepEqual(await readAll(fleet.client, 'mixed'), []);
-});
-
-test('below the feature level, a restore borrows nothing', async (t) => {
-  using store = copyOfBackup();
-  await using fleet = await startEmpty(store.path);
-  t.mock.property(borrowingLevel, 'level', borrowingLevel.level + 1);
-  assert.equal((await restore(fleet.client, { topic: 'mixed' })).state, 'done');
-  removeLost(store.path);
-  assert.deepEqual(await readAll(fleet.client, 'mixed'), lost.mixed);
 });
 
 test('a drill with a shorter retention downloads only what that keeps', async (t) => {

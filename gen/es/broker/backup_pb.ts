@@ -782,7 +782,7 @@ export const ListDiskHoldersResponseSchema: GenMessage<ListDiskHoldersResponse> 
   messageDesc(file_broker_backup, 22);
 
 /**
- * Served on internal listeners only. Requires metadata.version 10.
+ * Served on internal listeners only.
  *
  * @generated from service rustmq.broker.BackupPeerService
  */
@@ -828,7 +828,7 @@ export const BackupPeerService: GenService<{
     output: typeof RestoreOffsetsResponseSchema;
   },
   /**
-   * Stores a part of the state of a restored queue that the receiver coordinates. Requires metadata.version 11.
+   * Stores a part of the state of a restored queue that the receiver coordinates.
    *
    * @generated from rpc rustmq.broker.BackupPeerService.RestoreQueue
    */
@@ -838,8 +838,7 @@ export const BackupPeerService: GenService<{
     output: typeof RestoreQueueResponseSchema;
   },
   /**
-   * Returns a part of a file that the backup keeps on the receiver's disk, such as a plan or a note. Requires
-   * metadata.version 14.
+   * Returns a part of a file that the backup keeps on the receiver's disk, such as a plan or a note.
    *
    * @generated from rpc rustmq.broker.BackupPeerService.ReadBackupFile
    */
@@ -849,7 +848,7 @@ export const BackupPeerService: GenService<{
     output: typeof ReadBackupFileResponseSchema;
   },
   /**
-   * Makes the receiver copy such a file from the sender. Requires metadata.version 14.
+   * Makes the receiver copy such a file from the sender.
    *
    * @generated from rpc rustmq.broker.BackupPeerService.CopyBackupFile
    */
@@ -859,7 +858,7 @@ export const BackupPeerService: GenService<{
     output: typeof CopyBackupFileResponseSchema;
   },
   /**
-   * Makes the coordinator back up the partitions of a broker that is stopping. Requires metadata.version 14.
+   * Makes the coordinator back up the partitions of a broker that is stopping.
    *
    * @generated from rpc rustmq.broker.BackupPeerService.FlushBackup
    */
@@ -869,7 +868,7 @@ export const BackupPeerService: GenService<{
     output: typeof FlushBackupResponseSchema;
   },
   /**
-   * Does the part of GetErasureStatus that concerns the receiver's disk. Requires metadata.version 22.
+   * Does the part of GetErasureStatus that concerns the receiver's disk.
    *
    * @generated from rpc rustmq.broker.BackupPeerService.ListDiskHolders
    */

@@ -122,8 +122,8 @@ export const KeepMembersResponseSchema: GenMessage<KeepMembersResponse> = /*@__P
   messageDesc(file_broker_idle_members, 2);
 
 /**
- * Combines the heartbeats of a gateway's waiting Pull members. Served on internal listeners only, from metadata.version
- * 21. The gateway has authorized each member.
+ * Combines the heartbeats of a gateway's waiting Pull members. Served on internal listeners only. The gateway has
+ * authorized each member.
  *
  * @generated from service rustmq.broker.IdleMemberService
  */

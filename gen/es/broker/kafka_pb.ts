@@ -3,8 +3,8 @@
 /* eslint-disable */
 
 // The coordinator calls with which a gateway serves Kafka's protocol, where Kafka's rules differ from FleetMQ's own.
-// They are served on internal listeners only, on behalf of the forwarded caller, and need metadata.version 8. All are
-// safe to retry. Failures are statuses.
+// They are served on internal listeners only, on behalf of the forwarded caller. All are safe to retry. Failures are
+// statuses.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -106,7 +106,7 @@ export type JoinClassicGroupRequest = Message<"rustmq.broker.JoinClassicGroupReq
   clientId: string;
 
   /**
-   * The group ID: 1 to 1,024 bytes, or to 249 characters below metadata.version 24.
+   * The group ID: 1 to 1,024 bytes.
    *
    * @generated from field: string group_id = 3;
    */
@@ -592,7 +592,7 @@ export type CommitClassicOffsetsRequest = Message<"rustmq.broker.CommitClassicOf
   caller?: ClassicCaller | undefined;
 
   /**
-   * At most 10,000 offsets. From metadata.version 13, each may be any signed 64-bit number, in two's complement.
+   * At most 10,000 offsets. Each may be any signed 64-bit number, in two's complement.
    *
    * @generated from field: repeated rustmq.client.OffsetCommit offsets = 5;
    */
@@ -1545,7 +1545,7 @@ export const KafkaGroupService: GenService<{
   },
   /**
    * Like ConsumerService.FetchOffsets, but it returns offsets exactly as Kafka clients committed them, and does not
-   * fail as a whole while a transaction is open. Needs metadata.version 13.
+   * fail as a whole while a transaction is open.
    *
    * @generated from rpc rustmq.broker.KafkaGroupService.FetchKafkaOffsets
    */
@@ -1556,7 +1556,7 @@ export const KafkaGroupService: GenService<{
   },
   /**
    * Joins, continues or leaves with group.protocol=consumer. Fails with UNKNOWN_MEMBER, STALE_EPOCH, MEMBER_FENCED,
-   * INSTANCE_IN_USE, INVALID_PATTERN or INCONSISTENT_PROTOCOL. Needs metadata.version 13.
+   * INSTANCE_IN_USE, INVALID_PATTERN or INCONSISTENT_PROTOCOL.
    *
    * @generated from rpc rustmq.broker.KafkaGroupService.HeartbeatConsumerGroup
    */
@@ -1567,7 +1567,7 @@ export const KafkaGroupService: GenService<{
   },
   /**
    * Describes a group with group.protocol=consumer. Fails with GROUP_NOT_FOUND for any other, and with UNAUTHORIZED if
-   * an assignment has a topic that the caller may not describe. Needs metadata.version 13.
+   * an assignment has a topic that the caller may not describe.
    *
    * @generated from rpc rustmq.broker.KafkaGroupService.DescribeConsumerGroup
    */

@@ -71,7 +71,7 @@ export type ReadJobsRequest = Message<"rustmq.broker.ReadJobsRequest"> & {
   maxWaitMs: number;
 
   /**
-   * Also reads past the start of an open transaction, to look up a job. Requires metadata.version 17.
+   * Also reads past the start of an open transaction, to look up a job.
    *
    * @generated from field: bool uncommitted = 7;
    */
@@ -247,7 +247,7 @@ export type RetainJobsRequest = Message<"rustmq.broker.RetainJobsRequest"> & {
   completeTimeMs: bigint;
 
   /**
-   * No parked job holds up trimming, so only the periodic sweep needs this list. Requires metadata.version 22.
+   * No parked job holds up trimming, so only the periodic sweep needs this list.
    *
    * @generated from field: bool only_for_sweep = 7;
    */
@@ -614,7 +614,7 @@ export const EraseChunksResponseSchema: GenMessage<EraseChunksResponse> = /*@__P
   messageDesc(file_broker_queue, 14);
 
 /**
- * Served on internal listeners only. Requires metadata.version 11.
+ * Served on internal listeners only.
  *
  * @generated from service rustmq.broker.QueuePeerService
  */
@@ -640,7 +640,7 @@ export const QueuePeerService: GenService<{
     output: typeof TrimJobsResponseSchema;
   },
   /**
-   * Tells a replica which jobs are unfinished, so that its compaction removes the others. Requires metadata.version 20.
+   * Tells a replica which jobs are unfinished, so that its compaction removes the others.
    *
    * @generated from rpc rustmq.broker.QueuePeerService.RetainJobs
    */
@@ -650,7 +650,7 @@ export const QueuePeerService: GenService<{
     output: typeof RetainJobsResponseSchema;
   },
   /**
-   * Appends a schedule's job, and responds when it is committed. Requires metadata.version 17.
+   * Appends a schedule's job, and responds when it is committed.
    *
    * @generated from rpc rustmq.broker.QueuePeerService.AddJob
    */

@@ -172,7 +172,7 @@ export type ReplicateDataRequest = Message<"rustmq.broker.ReplicateDataRequest">
   /**
    * Up to 255 further requests, each an encoded ReplicateDataRequest, which are handled in order after this one. Each
    * succeeds or fails independently and gets its own response. Their fields 1 to 5 and 20 are ignored, and an empty
-   * topic_id repeats the previous one. Requires metadata.version 18. ReplicateData ignores this field.
+   * topic_id repeats the previous one. ReplicateData ignores this field.
    *
    * @generated from field: repeated bytes more = 20;
    */

@@ -372,8 +372,7 @@ export const TransactionService: GenService<{
   },
   /**
    * Sent to transaction coordinators by a partition leader, to find out whether a write joins a transaction that its
-   * records name in Record.transactional_id. Errors are meant to be passed on to the producer. Safe to retry. It needs
-   * metadata.version 23.
+   * records name in Record.transactional_id. Errors are meant to be passed on to the producer. Safe to retry.
    *
    * @generated from rpc rustmq.broker.TransactionService.FindNamedTransaction
    */

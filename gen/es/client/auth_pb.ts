@@ -78,8 +78,8 @@ export const LogoutResponseSchema: GenMessage<LogoutResponse> = /*@__PURE__*/
  */
 export type Grant = Message<"rustmq.client.Grant"> & {
   /**
-   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL". From metadata.version 20, also
-   * "DESCRIBE_CONFIGS" and "ALTER_CONFIGS" on a topic or the cluster, and "IDEMPOTENT_WRITE" on the cluster.
+   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL", and also "DESCRIBE_CONFIGS" and "ALTER_CONFIGS"
+   * on a topic or the cluster, and "IDEMPOTENT_WRITE" on the cluster.
    *
    * @generated from field: string operation = 1;
    */
@@ -129,8 +129,8 @@ export type Grant = Message<"rustmq.client.Grant"> & {
   keyPrefix?: string | undefined;
 
   /**
-   * With the resource type "key": a table whose row SUBJECT/KEY grants KEY for as long as it exists. Needs
-   * metadata.version 21. The rules of fleetmq.v1.KeyGrant.keys_from apply.
+   * With the resource type "key": a table whose row SUBJECT/KEY grants KEY for as long as it exists. The rules of
+   * fleetmq.v1.KeyGrant.keys_from apply.
    *
    * @generated from field: optional string keys_from = 8;
    */
@@ -196,7 +196,7 @@ export type CreateTokenRequest = Message<"rustmq.client.CreateTokenRequest"> & {
 
   /**
    * The end user that the token is for, in 1 to 256 printable characters. Quotas and limits count by it, and its writes
-   * record it. A token with a subject or a key grant works only at gateways, and needs metadata.version 20.
+   * record it. A token with a subject or a key grant works only at gateways.
    *
    * @generated from field: optional string subject = 5;
    */
@@ -662,7 +662,7 @@ export const AuthService: GenService<{
   },
   /**
    * Revokes every token that the caller's principal has created for a subject so far, on every node. Later tokens are
-   * valid. Requires the permission of CreateToken and metadata.version 21. A scoped token cannot call it. Safe to retry.
+   * valid. Requires the permission of CreateToken. A scoped token cannot call it. Safe to retry.
    *
    * @generated from rpc rustmq.client.AuthService.RevokeTokens
    */

@@ -504,7 +504,7 @@ export type ClusterBackup = Message<"rustmq.client.ClusterBackup"> & {
   problem: string;
 
   /**
-   * The cluster's backup.name, or else the host on which its backup started. Empty below metadata.version 14.
+   * The cluster's backup.name, or else the host on which its backup started.
    *
    * @generated from field: string name = 7;
    */
@@ -1298,8 +1298,7 @@ export const RestoreStateSchema: GenEnum<RestoreState> = /*@__PURE__*/
 /**
  * A gateway forwards these calls to the backup coordinator, which is the broker in service with the lowest ID. They use
  * the stores that the brokers' backup.url and backup.restore-url name. Without either, all but GetBackupStatus fail with
- * INVALID_CONFIG. They fail with BACKUP_STORE_FAILED if a store cannot be used. Requires metadata.version 10. See
- * docs/operating/backup.md.
+ * INVALID_CONFIG. They fail with BACKUP_STORE_FAILED if a store cannot be used. See docs/operating/backup.md.
  *
  * @generated from service rustmq.client.BackupService
  */
@@ -1387,7 +1386,7 @@ export const BackupService: GenService<{
   },
   /**
    * Reports what may still hold the data that was erased, deleted or finished in a topic or queue before a time, and until
-   * when. It works without a store, and reports one that cannot be used as a holder. Requires metadata.version 22.
+   * when. It works without a store, and reports one that cannot be used as a holder.
    *
    * @generated from rpc rustmq.client.BackupService.GetErasureStatus
    */

@@ -756,7 +756,7 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   clientId: string;
 
   /**
-   * The group ID: 1 to 1,024 bytes, or to 249 characters below metadata.version 24.
+   * The group ID: 1 to 1,024 bytes.
    *
    * @generated from field: string group_id = 3;
    */
@@ -816,8 +816,8 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   rackId: string;
 
   /**
-   * How long the member may be silent, from 1 s to 2 hours. It also replaces rebalance_timeout, and needs
-   * metadata.version 20. Default: the brokers' groups.session-timeout-ms.
+   * How long the member may be silent, from 1 s to 2 hours. It also replaces rebalance_timeout. Default: the brokers'
+   * groups.session-timeout-ms.
    *
    * @generated from field: google.protobuf.Duration session_timeout = 11;
    */
@@ -1890,8 +1890,7 @@ export type GroupMember = Message<"rustmq.client.GroupMember"> & {
   topicPattern: string;
 
   /**
-   * The IP address from which the member joined, or that of its proxy. Below metadata.version 21, only Kafka clients
-   * have one.
+   * The IP address from which the member joined, or that of its proxy.
    *
    * @generated from field: string client_host = 8;
    */

@@ -166,8 +166,8 @@ export const EraseSelectedResponseSchema: GenMessage<EraseSelectedResponse> = /*
   messageDesc(file_client_erasure, 2);
 
 /**
- * Clients can call this only at a gateway, from metadata.version 22. ConsumerService.EraseRecords erases without a
- * search, and QueueService.EraseJobs in a queue.
+ * Clients can call this only at a gateway. ConsumerService.EraseRecords erases without a search, and
+ * QueueService.EraseJobs in a queue.
  *
  * @generated from service rustmq.client.ErasureService
  */

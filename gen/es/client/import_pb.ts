@@ -172,7 +172,7 @@ export type ListImportsResponse = Message<"rustmq.client.ListImportsResponse"> &
 
   /**
    * The size of the largest record that this gateway can import, which follows from its limits.message-bytes. If it is not 0,
-   * records may also have 100,000 headers. It is 0 below metadata.version 24.
+   * records may also have 100,000 headers.
    *
    * @generated from field: uint32 large_record_bytes = 5;
    */
@@ -306,7 +306,7 @@ export type SyncImportRequest = Message<"rustmq.client.SyncImportRequest"> & {
 
   /**
    * Allows a compacted topic to be compacted below this offset, which the client has verified. The range from tail_offset
-   * and all tombstones are kept. Ignored below metadata.version 22.
+   * and all tombstones are kept.
    *
    * @generated from field: uint64 compactable_offset = 5;
    */
@@ -414,8 +414,8 @@ export type ImportBatch = Message<"rustmq.client.ImportBatch"> & {
   /**
    * Encoded entries of RecordBatch.records, compressed as a whole. Each record needs a timestamp unless
    * log_append_time_ms is set, and an offset_delta unless it directly follows the previous one. At most 100,000 records
-   * and 4,128,768 bytes before compression, whatever the topic's max.message.bytes. From metadata.version 24, an
-   * uncompressed batch may be larger. The other rules of RecordBatch.compressed_records apply too.
+   * and 4,128,768 bytes before compression, whatever the topic's max.message.bytes. An uncompressed batch may be
+   * larger. The other rules of RecordBatch.compressed_records apply too.
    *
    * @generated from field: bytes records = 4;
    */
@@ -698,7 +698,7 @@ export type FinishImportRequest = Message<"rustmq.client.FinishImportRequest"> &
   version?: ApiVersion | undefined;
 
   /**
-   * Where the copies of those topics end. A repeated call can raise the ends. Ignored below metadata.version 22.
+   * Where the copies of those topics end. A repeated call can raise the ends.
    *
    * @generated from field: repeated rustmq.client.ImportEnds ends = 4;
    */
@@ -799,8 +799,7 @@ export const ImportSpaceSchema: GenMessage<ImportSpace> = /*@__PURE__*/
 /**
  * The calls of `fleetmq import`. An import creates closed topics, appends to them and then opens them all at once. Its
  * progress is the end of each log, so any client can resume it. To abandon it, delete its topics. Every call is safe to
- * retry. Clients can call this service only at a gateway, from metadata.version 21. See
- * docs/using/coming-from-kafka.md.
+ * retry. Clients can call this service only at a gateway. See docs/using/coming-from-kafka.md.
  *
  * @generated from service rustmq.client.ImportService
  */

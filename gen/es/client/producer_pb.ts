@@ -177,8 +177,7 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
 
   /**
    * The application chose none of the records' timestamps, which only come from the sender's clock. If the newest is
-   * behind the leader's clock by more than 3 min, the records get the append time instead. It has no effect below
-   * metadata.version 13.
+   * behind the leader's clock by more than 3 min, the records get the append time instead.
    *
    * @generated from field: bool default_timestamps = 20;
    */
@@ -603,8 +602,8 @@ export type InitTransactionRequest = Message<"rustmq.client.InitTransactionReque
   clientId: string;
 
   /**
-   * 1 to 1,024 bytes, or to 249 characters below metadata.version 24. Empty for idempotent producing only. Before
-   * responding, the coordinator fences earlier producers with this ID and aborts their open transaction.
+   * 1 to 1,024 bytes. Empty for idempotent producing only. Before responding, the coordinator fences earlier producers
+   * with this ID and aborts their open transaction.
    *
    * @generated from field: string transactional_id = 3;
    */
@@ -1351,7 +1350,7 @@ export type AppendRequest = Message<"rustmq.client.AppendRequest"> & {
     case: "anyOffset";
   } | {
     /**
-     * The records are written wherever the partition ends, unless one of some keys has changed. Needs metadata.version 20.
+     * The records are written wherever the partition ends, unless one of some keys has changed.
      *
      * @generated from field: rustmq.client.UnchangedKeys unchanged_keys = 35;
      */
@@ -1632,9 +1631,9 @@ export const ProducerService: GenService<{
   },
   /**
    * Appends records to one partition as one batch, only if the partition ends at the expected offset, or if some keys
-   * are unchanged, which also needs READ. The write is acknowledged as ACK_ALL, and is never part of a transaction. It
-   * needs metadata.version 12. With an end user's token, the rules of Publish apply, each key must be in its default
-   * partition, timestamps are replaced by the server's, and producer_id is refused.
+   * are unchanged, which also needs READ. The write is acknowledged as ACK_ALL, and is never part of a transaction.
+   * With an end user's token, the rules of Publish apply, each key must be in its default partition, timestamps are
+   * replaced by the server's, and producer_id is refused.
    *
    * If the write fails, so does the call. The exception is OFFSET_CONFLICT, which is in the response with next_offset.
    *

@@ -230,7 +230,7 @@ export type JobReport = Message<"rustmq.client.JobReport"> & {
   retryAfter?: Duration | undefined;
 
   /**
-   * For FAILED: the attempt does not count. Ignored below metadata.version 17.
+   * For FAILED: the attempt does not count.
    *
    * @generated from field: bool postponed = 7;
    */
@@ -497,7 +497,7 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
   allowsPrefetch: boolean;
 
   /**
-   * Whether reports can have `value` and `hold_queue`, which require metadata.version 21.
+   * Whether reports can have `value` and `hold_queue`.
    *
    * @generated from field: bool has_job_updates = 12;
    */
@@ -944,7 +944,7 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
   runningMax: number;
 
   /**
-   * The number of jobs that have completed. A failover or a restart loses the last second's or, below metadata.version 20, all of them.
+   * The number of jobs that have completed. A failover or a restart loses the last second's.
    *
    * @generated from field: uint64 completed_jobs = 28;
    */
@@ -1659,14 +1659,14 @@ export type GetJobRequest = Message<"rustmq.client.GetJobRequest"> & {
   jobId: string;
 
   /**
-   * Instead of job and job_id: the ID that an end user gave. Requires metadata.version 20.
+   * Instead of job and job_id: the ID that an end user gave.
    *
    * @generated from field: rustmq.client.SubjectJobId subject_job = 6;
    */
   subjectJob?: SubjectJobId | undefined;
 
   /**
-   * With job: returns duplicate instead of the job. Ask within a minute of adding it. Requires metadata.version 20.
+   * With job: returns duplicate instead of the job. Ask within a minute of adding it.
    *
    * @generated from field: bool check_duplicate = 7;
    */
@@ -1906,7 +1906,7 @@ export type JobSchedule = Message<"rustmq.client.JobSchedule"> & {
   problem: string;
 
   /**
-   * Skips an occurrence while the last job is waiting or delayed. Requires metadata.version 20.
+   * Skips an occurrence while the last job is waiting or delayed.
    *
    * @generated from field: bool skip_if_pending = 8;
    */
@@ -2506,7 +2506,7 @@ export const JobOutcomeSchema: GenEnum<JobOutcome> = /*@__PURE__*/
  * configures, pauses and deletes it, and any producer adds jobs. These optional headers hold UTF-8 text, and a job with an
  * invalid one is dead from the start:
  *
- *     fleetmq-delay-ms        the delay after the append, up to 366 days (below metadata.version 20, 30 days)
+ *     fleetmq-delay-ms        the delay after the append, up to 366 days
  *     fleetmq-job-id          1 to 200 bytes by which duplicates are dropped
  *     fleetmq-job-if-pending  `keep` or `replace`: the ID conflicts only with a waiting or delayed job, which stays or is cancelled
  *     fleetmq-job-priority    from 1, which runs first, to the setting queue.priority.levels, which is also the default
@@ -2514,10 +2514,8 @@ export const JobOutcomeSchema: GenEnum<JobOutcome> = /*@__PURE__*/
  *     fleetmq-job-backoff     `fixed:MS` or `exponential:MS`, which replaces the setting queue.backoff.ms
  *     fleetmq-job-max-wait-ms with `replace`: the job is due at most this long after the first job that it stands for was added
  *
- * The last five are ignored below metadata.version 20, and the last one below 21.
- *
  * A gateway forwards these calls to the queue's coordinator. They fail with TOPIC_NOT_FOUND if there is no such topic,
- * and with INVALID_CONFIG if it is not a queue. All but ShareWaits are safe to retry. Requires metadata.version 11.
+ * and with INVALID_CONFIG if it is not a queue. All but ShareWaits are safe to retry.
  *
  * Key grants allow GetJob, AwaitJobs and DiscardJobs for the jobs with those keys, without their stack and worker_id. Any
  * other job is unknown. A gateway adds the header `fleetmq-scoped-id` to an end user's job that has an ID, and duplicates
@@ -2593,7 +2591,7 @@ export const QueueService: GenService<{
     output: typeof RetryJobsResponseSchema;
   },
   /**
-   * Cancels unfinished jobs. Below metadata.version 17, it skips those that are running or past the look-ahead.
+   * Cancels unfinished jobs.
    *
    * @generated from rpc rustmq.client.QueueService.DiscardJobs
    */
@@ -2603,8 +2601,8 @@ export const QueueService: GenService<{
     output: typeof DiscardJobsResponseSchema;
   },
   /**
-   * Removes the waiting jobs, and optionally the delayed ones. Call it again with `ends` until it is done. Requires
-   * metadata.version 17. A retry without `ends` also removes the jobs that were added since the first attempt.
+   * Removes the waiting jobs, and optionally the delayed ones. Call it again with `ends` until it is done. A retry
+   * without `ends` also removes the jobs that were added since the first attempt.
    *
    * @generated from rpc rustmq.client.QueueService.DrainQueue
    */
@@ -2625,7 +2623,7 @@ export const QueueService: GenService<{
   },
   /**
    * Removes a user's jobs in any state, with their errors, saved values, results and schedules. Each call works for a few seconds, so
-   * call it again with `cursor` until it is done. Jobs that are added meanwhile may stay. Requires metadata.version 22.
+   * call it again with `cursor` until it is done. Jobs that are added meanwhile may stay.
    *
    * @generated from rpc rustmq.client.QueueService.EraseJobs
    */
@@ -2635,7 +2633,7 @@ export const QueueService: GenService<{
     output: typeof EraseJobsResponseSchema;
   },
   /**
-   * Looks up one job, also past the look-ahead. This call and the following ones require metadata.version 17.
+   * Looks up one job, also past the look-ahead.
    *
    * @generated from rpc rustmq.client.QueueService.GetJob
    */

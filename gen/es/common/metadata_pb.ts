@@ -27,8 +27,7 @@ export const file_common_metadata: GenFile = /*@__PURE__*/
  */
 export type TransactionMetadata = Message<"rustmq.common.TransactionMetadata"> & {
   /**
-   * The transactional ID that the application gave its producer: 1 to 1,024 bytes, or to 249 characters below
-   * metadata.version 24.
+   * The transactional ID that the application gave its producer: 1 to 1,024 bytes.
    *
    * @generated from field: string transaction_id = 1;
    */
@@ -323,15 +322,14 @@ export type PartitionMetadata = Message<"rustmq.common.PartitionMetadata"> & {
 
   /**
    * Replicas that are not in sync but have every committed record, because nothing could be committed after they left
-   * the ISR. They can be elected when no in-sync replica can (KIP-966). A subset of replicas. Requires metadata.version
-   * 3.
+   * the ISR. They can be elected when no in-sync replica can (KIP-966). A subset of replicas.
    *
    * @generated from field: repeated uint32 eligible_replicas = 9;
    */
   eligibleReplicas: number[];
 
   /**
-   * The most recent unclean election, if there has been one. Requires metadata.version 5.
+   * The most recent unclean election, if there has been one.
    *
    * @generated from field: rustmq.common.UncleanElection unclean_election = 10;
    */
@@ -452,14 +450,14 @@ export type TopicMetadata = Message<"rustmq.common.TopicMetadata"> & {
   schema?: SchemaVersion | undefined;
 
   /**
-   * Whether the topic is a queue, and the cluster is at metadata.version 20, which most options of a job require.
+   * Whether the topic is a queue whose jobs can have options.
    *
    * @generated from field: bool has_job_options = 11;
    */
   hasJobOptions: boolean;
 
   /**
-   * Whether the topic is a queue, and the cluster is at metadata.version 21, which the header fleetmq-job-max-wait-ms requires.
+   * Whether the topic is a queue whose jobs can have the header fleetmq-job-max-wait-ms.
    *
    * @generated from field: bool has_job_updates = 12;
    */
@@ -473,7 +471,7 @@ export type TopicMetadata = Message<"rustmq.common.TopicMetadata"> & {
   importId: string;
 
   /**
-   * Whether a record may have 100,000 headers instead of 1,000. That needs metadata.version 24, and does not apply to queues.
+   * Whether a record may have 100,000 headers instead of 1,000. That does not apply to queues.
    *
    * @generated from field: bool has_many_headers = 14;
    */

@@ -129,7 +129,7 @@ export type Record = Message<"rustmq.common.Record"> & {
   value?: Uint8Array | undefined;
 
   /**
-   * Application-defined headers, at most 100,000, or 1,000 in a queue and below metadata.version 24. Their order and any duplicates are preserved.
+   * Application-defined headers, at most 100,000, or 1,000 in a queue. Their order and any duplicates are preserved.
    *
    * @generated from field: repeated rustmq.common.Header headers = 3;
    */
@@ -156,8 +156,8 @@ export type Record = Message<"rustmq.common.Record"> & {
    * ID, or the write fails with INVALID_REQUEST. A producer_id counts only with the current producer_epoch. The 15
    * callers that initialized the ID before the current one get PRODUCER_FENCED.
    *
-   * For any other writer, the field is only stored, as it also is in a compressed or transactional batch, in Append,
-   * and below metadata.version 23. The same applies once the ID has expired.
+   * For any other writer, the field is only stored, as it also is in a compressed or transactional batch, in Append,.
+   * The same applies once the ID has expired.
    *
    * @generated from field: bytes transactional_id = 6;
    */
@@ -342,7 +342,7 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
   /**
    * Deduplicates retries for callers without a producer ID. Repeating a key on the same partition within 10 minutes
    * returns the original response, or DUPLICATE_REQUEST if the content differs. At most 256 bytes. In a transactional
-   * batch, it needs metadata.version 23 and applies only within that transaction.
+   * batch, it applies only within that transaction.
    *
    * @generated from field: string idempotency_key = 15;
    */
@@ -371,7 +371,7 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
 
   /**
    * The number of epochs before producer_epoch whose sequence numbers this batch or marker continues, instead of starting
-   * at 0. It is for Kafka clients that keep one epoch across transactions, and needs metadata.version 8.
+   * at 0. It is for Kafka clients that keep one epoch across transactions.
    *
    * @generated from field: uint32 continued_epochs = 19;
    */
@@ -387,7 +387,7 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
 
   /**
    * Present in an erasure marker: a control batch outside any transaction, which has no records and occupies one offset.
-   * Only the leader sets it. It needs metadata.version 21.
+   * Only the leader sets it.
    *
    * @generated from field: rustmq.common.Erasure erasure = 21;
    */
@@ -408,7 +408,7 @@ export const RecordBatchSchema: GenMessage<RecordBatch> = /*@__PURE__*/
  */
 export type Erasure = Message<"rustmq.common.Erasure"> & {
   /**
-   * The key. From metadata.version 22, it is empty if the record has none.
+   * The key. It is empty if the record has none.
    *
    * @generated from field: bytes key = 1;
    */

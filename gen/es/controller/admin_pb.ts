@@ -86,7 +86,7 @@ export type LeaderChoice = Message<"rustmq.controller.LeaderChoice"> & {
   /**
    * Allows an unclean election if no in-sync or eligible replica is in service with a working log. The target, which
    * must be named, then leads although it is out of sync, and acknowledged records that it lacks are lost. Not allowed
-   * for internal topics. Requires metadata.version 5.
+   * for internal topics.
    *
    * @generated from field: bool unsafe_lose_records = 3;
    */
@@ -1297,8 +1297,7 @@ export type DrainBrokerRequest = Message<"rustmq.controller.DrainBrokerRequest">
   moveReplicas: boolean;
 
   /**
-   * Ends the drain so that the broker can lead again. Until then it stays drained, and from metadata.version 3 also
-   * across restarts.
+   * Ends the drain so that the broker can lead again. Until then it stays drained, also across restarts.
    *
    * @generated from field: bool cancel = 5;
    */
@@ -1721,8 +1720,8 @@ export const UpsertScramUserRequestSchema: GenMessage<UpsertScramUserRequest> = 
   messageDesc(file_controller_admin, 33);
 
 /**
- * The keys of SCRAM-SHA-512, derived with the salt and iteration count of the request that has them. They are ignored
- * below metadata.version 22. Adding them to the current password keeps its tokens.
+ * The keys of SCRAM-SHA-512, derived with the salt and iteration count of the request that has them. Adding them
+ * to the current password keeps its tokens.
  *
  * @generated from message rustmq.controller.Sha512Keys
  */
@@ -2185,8 +2184,8 @@ export type Acl = Message<"rustmq.controller.Acl"> & {
   host: string;
 
   /**
-   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL". From metadata.version 20, also
-   * "DESCRIBE_CONFIGS" and "ALTER_CONFIGS" on a topic or the cluster, and "IDEMPOTENT_WRITE" on the cluster.
+   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL", and also "DESCRIBE_CONFIGS" and "ALTER_CONFIGS"
+   * on a topic or the cluster, and "IDEMPOTENT_WRITE" on the cluster.
    *
    * @generated from field: string operation = 3;
    */
@@ -2221,8 +2220,7 @@ export type Acl = Message<"rustmq.controller.Acl"> & {
   prefixed: boolean;
 
   /**
-   * Limits READ or WRITE on a topic to these 1 to 256 partitions. Requires metadata.version 16. Set resource_type to
-   * "partition", as responses do.
+   * Limits READ or WRITE on a topic to these 1 to 256 partitions. Set resource_type to "partition", as responses do.
    *
    * @generated from field: repeated uint32 partitions = 8;
    */
@@ -3261,7 +3259,7 @@ export type StartReassignmentRequest = Message<"rustmq.controller.StartReassignm
   validateOnly: boolean;
 
   /**
-   * The rate at which each broker may send to the new replicas. 0 means unlimited. Requires metadata.version 3.
+   * The rate at which each broker may send to the new replicas. 0 means unlimited.
    *
    * @generated from field: uint64 bytes_per_second_max = 5;
    */
@@ -3478,7 +3476,7 @@ export type FeatureLevel = Message<"rustmq.controller.FeatureLevel"> & {
   next: string;
 
   /**
-   * What the operator should know about the change. Only UpdateFeatures sets it, and only if there is something to say.
+   * Never set.
    *
    * @generated from field: optional string note = 6;
    */
@@ -4051,7 +4049,7 @@ export const AdminService: GenService<{
     output: typeof DeleteScramUserResponseSchema;
   },
   /**
-   * Changes a user's password, and accepts the previous one and its tokens for a while. Needs metadata.version 21.
+   * Changes a user's password, and accepts the previous one and its tokens for a while.
    *
    * @generated from rpc rustmq.controller.AdminService.RotatePassword
    */
@@ -4141,7 +4139,7 @@ export const AdminService: GenService<{
     output: typeof ListQuotasResponseSchema;
   },
   /**
-   * Adds a version of a topic's schema. Requires metadata.version 12.
+   * Adds a version of a topic's schema.
    *
    * @generated from rpc rustmq.controller.AdminService.SetSchema
    */
@@ -4288,8 +4286,8 @@ export const AdminService: GenService<{
     output: typeof AdminServiceUnregisterBrokerResponseSchema;
   },
   /**
-   * Creates an invitation for one machine. Requires a server with cluster.address, and metadata.version 22. A scoped
-   * token cannot invite. A retry creates a second invitation, so revoke the one that you never received.
+   * Creates an invitation for one machine. Requires a server with cluster.address. A scoped token cannot invite. A
+   * retry creates a second invitation, so revoke the one that you never received.
    *
    * @generated from rpc rustmq.controller.AdminService.InviteServer
    */

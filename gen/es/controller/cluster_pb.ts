@@ -865,7 +865,7 @@ export type ReassignPartitionsRequest = Message<"rustmq.controller.ReassignParti
   partitions: PartitionReassignment[];
 
   /**
-   * The rate at which each broker may send to the new replicas. 0 means unlimited. Requires metadata.version 3.
+   * The rate at which each broker may send to the new replicas. 0 means unlimited.
    *
    * @generated from field: uint64 bytes_per_second_max = 3;
    */
@@ -1913,7 +1913,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof AllocateProducerIdsResponseSchema;
   },
   /**
-   * Revokes a token. Gateways and brokers call it for AuthService.Logout. Requires metadata.version 6.
+   * Revokes a token. Gateways and brokers call it for AuthService.Logout.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.RevokeSession
    */
@@ -1923,7 +1923,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof RevokeSessionResponseSchema;
   },
   /**
-   * Revokes a subject's tokens. Gateways and brokers call it for AuthService.RevokeTokens. Requires metadata.version 21.
+   * Revokes a subject's tokens. Gateways and brokers call it for AuthService.RevokeTokens.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.RevokeSubject
    */
@@ -1933,7 +1933,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof RevokeSubjectResponseSchema;
   },
   /**
-   * Adds a backup's topics, users, ACLs and quotas to the cluster. Safe to retry. Requires metadata.version 10.
+   * Adds a backup's topics, users, ACLs and quotas to the cluster. Safe to retry.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.RestoreMetadata
    */
@@ -1943,7 +1943,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof RestoreMetadataResponseSchema;
   },
   /**
-   * Opens a restore's topics to clients. Safe to retry. Requires metadata.version 10.
+   * Opens a restore's topics to clients. Safe to retry.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.FinishRestore
    */
@@ -1953,7 +1953,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof FinishRestoreResponseSchema;
   },
   /**
-   * Changes the remote log of a partition that the caller leads. Safe to retry. Requires metadata.version 19.
+   * Changes the remote log of a partition that the caller leads. Safe to retry.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.AlterRemoteLog
    */

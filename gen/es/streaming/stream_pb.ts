@@ -1199,7 +1199,7 @@ export type BulkLoadHeader = Message<"rustmq.streaming.BulkLoadHeader"> & {
 
   /**
    * Writes every record to this partition, whatever its key, so that WRITE on that partition is enough. Each partition
-   * has its own load IDs. Requires metadata.version 16.
+   * has its own load IDs.
    *
    * @generated from field: optional uint32 partition = 8;
    */

@@ -295,7 +295,6 @@ export class Client implements AsyncDisposable {
    * that are created afterward work, so a page with a token function continues with whatever that function grants it.
    *
    * @throws UNAUTHORIZED like `createToken()`.
-   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 21.
    * @example
    * await client.revokeTokens({ subject: 'ann' });
    */

@@ -64,7 +64,7 @@ export { foldPage, partNameOf } from './queues/storage/change-codec.ts';
 export { cursorsSlot, decodeQueueRecord, encodeQueueRecord, pageOffsets } from './queues/storage/record-codec.ts';
 export { QueueCopy } from './queues/storage/snapshot.ts';
 export type { PendingRead } from './queues/storage/stored-pages.ts';
-export { isSpilled, isVersioned } from './queues/storage/stored-slots.ts';
+export { isSpilled } from './queues/storage/stored-slots.ts';
 export {
   attemptsOf,
   createJob,

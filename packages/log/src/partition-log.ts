@@ -193,9 +193,9 @@ export interface PartitionLog {
   readRecent(request: Omit<ReadRequest, 'fromDisk'>): ReadAnswer | undefined;
   /**
    * Reads unverified bytes from a frame that is larger than `indexIntervalBytes`, for a caller that knows their checksum.
-   * Returns undefined if the frame is not on disk. It is optional for the implementations that were written for 0.5.0.
+   * Returns undefined if the frame is not on disk.
    */
-  readPart?(request: FramePartRequest): Promise<FramePart | undefined>;
+  readPart(request: FramePartRequest): Promise<FramePart | undefined>;
   /**
    * Returns the largest leader epoch that is not above `epoch`, and its end offset (KIP-101). If there is none, it
    * returns epoch 0 and the log start.
@@ -254,8 +254,8 @@ export interface PartitionLog {
    * rejects with OFFSET_OUT_OF_RANGE if `offset` is past the end.
    */
   advanceStartOffset(offset: Offset): Promise<void>;
-  /** Seals the active segment, unless it is empty. It is optional for the implementations that were written for 0.4.0. */
-  roll?(): Promise<void>;
+  /** Seals the active segment, unless it is empty. */
+  roll(): Promise<void>;
   /**
    * Deletes whole segments, oldest first, that exceed the age or size limit. It never deletes a record at or above
    * `highWatermark`.
@@ -274,11 +274,11 @@ export interface PartitionLog {
   compact(request: CompactionRequest): Promise<CompactionReport>;
   /**
    * Removes the records that erasure markers cover, once those are due (erasure-pass.ts). It rejects like `compact`, and with
-   * NOT_AVAILABLE during another pass of either kind. It is optional for the implementations that were written for 0.5.0.
+   * NOT_AVAILABLE during another pass of either kind.
    */
-  applyErasures?(request: ErasureRequest): Promise<ErasureReport>;
+  applyErasures(request: ErasureRequest): Promise<ErasureReport>;
   /** Removes the bytes of the records before `startOffset` from the segments that stay. It rejects like `applyErasures`. */
-  removeTrimmed?(request: ThinningRequest): Promise<ThinningReport>;
+  removeTrimmed(request: ThinningRequest): Promise<ThinningReport>;
   /**
    * Returns the frames that can replace `range`, given another copy's frames from its start on, or from the log start.
    * Returns undefined if that copy is incomplete or corrupt, has diverged, or has records that were compacted away here.
@@ -297,7 +297,7 @@ export interface PartitionLog {
    * Scans the segment at this path, whose file something else has deleted or truncated, so that `damaged` lists what it has
    * lost. An active segment is sealed first. Does nothing if the log has no such segment.
    */
-  verifySegment?(path: string): Promise<void>;
+  verifySegment(path: string): Promise<void>;
   /** Applies new settings. If it throws INVALID_CONFIG, the old settings remain. */
   configure(settings: Partial<LogConfig>): void;
   /** Resolves once everything that was appended before the call is durable. */

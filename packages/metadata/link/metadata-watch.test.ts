@@ -8,9 +8,9 @@ import { MetadataWatch, type MetadataWatchOptions } from './index.ts';
 import { FakeController } from './testing/fake-controller.ts';
 import { ports, soon } from './testing/ports.ts';
 
-const cluster = (clusterId: string): MetadataEvent => ({
+const cluster = (clusterId: string, level = 24): MetadataEvent => ({
   kind: 'cluster-changed',
-  cluster: { ...emptyCluster, clusterId },
+  cluster: { ...emptyCluster, clusterId, features: new Map([['metadata.version', level]]) },
 });
 const broker = (brokerId: number, value = 1): MetadataEvent => ({
   kind: 'broker-changed',
@@ -57,10 +57,21 @@ describe('metadata watch', () => {
     assert.ok(watch.ageMs() <= ports.clock.monotonicMs() - changedAtMs);
   });
 
+  test('a node that serves clients loads no metadata until it has been migrated', async () => {
+    const controller = new FakeController();
+    controller.append(3, cluster('c', 23), broker(1));
+    await using watch = watching([controller], { servesClients: true });
+    await waitFor('a second attempt', () => controller.requests.length > 1);
+    assert.equal(watch.isLoaded, false);
+    controller.append(4, cluster('c', 24));
+    await watch.waitForVersion(4, soon());
+    assert.deepEqual(watch.image.snapshot(), controller.image.snapshot());
+  });
+
   test('P45: a locked image refuses every read until it has the minimum version', async () => {
     const controller = new FakeController();
     controller.append(3, cluster('c'), broker(1));
-    await using watch = watching([controller], { locksImage: true }, 4);
+    await using watch = watching([controller], { servesClients: true }, 4);
     const { image } = watch;
     await waitFor('a second attempt', () => controller.requests.length > 1);
     assert.equal(image.version, 0);

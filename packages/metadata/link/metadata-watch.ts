@@ -23,8 +23,10 @@ import {
   type MetadataEvent,
   MetadataImage,
   type MetadataSnapshotImage,
+  requireLevel,
   securedDataError,
   securesData,
+  servedLevel,
   supportedFeatures,
 } from '@fleetmq/metadata';
 import { eventFromProto, snapshotFromProto } from '@fleetmq/metadata/wire';
@@ -73,8 +75,11 @@ export interface MetadataWatchOptions {
    * one, which cannot freeze or be cut off without this node.
    */
   readonly localControllerId?: (() => number) | undefined;
-  /** Makes every read of `image` except `version` throw NOT_AVAILABLE until it is loaded (P45). Default false. */
-  readonly locksImage?: boolean;
+  /**
+   * Whether clients are served from the image. Every read of it except `version` then throws NOT_AVAILABLE until it is loaded
+   * (P45), and it is not loaded below `servedLevel`. Default false.
+   */
+  readonly servesClients?: boolean;
   /**
    * The watch switches to the next controller after this long without a message. Controllers send one every 2 s.
    * Default 6 s.
@@ -154,7 +159,7 @@ export class MetadataWatch implements AsyncDisposable {
     this.#logger = options.logger ?? silentLogger;
     const task = { name: 'the metadata watch', clock: options.clock, logger: this.#logger };
     this.#task = new SupervisedTask(task, () => this.#followNext());
-    if (options.locksImage === true) lockImage(this.#image);
+    if (options.servesClients === true) lockImage(this.#image);
   }
 
   /** Callers must only read the image, because the watch alone applies events. It is always the same object. */
@@ -467,6 +472,8 @@ export class MetadataWatch implements AsyncDisposable {
     }
     // At our own version, it differs only if it is from another history.
     if (snapshot.version < this.version || snapshot.version === 0) return;
+    if (this.#options.servesClients === true)
+      requireLevel(snapshot.cluster.features, { ...servedLevel, what: this.#options.watcher });
     const before = this.isLoaded ? this.#image : new MetadataImage();
     this.#apply(snapshot.version, stamp, differenceOf(before.snapshot(), snapshot), 'snapshot');
   }

@@ -1,13 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { isDomainError } from '@fleetmq/shared';
-import { features, levelOf, requireLevel, supportedFeatures, unsupportedFeature, whatLevelBrings } from './index.ts';
+import {
+  features,
+  levelOf,
+  requireLevel,
+  servedLevel,
+  supportedFeatures,
+  unsupportedFeature,
+  whatLevelBrings,
+} from './index.ts';
 
 describe('features', () => {
-  test('every level above the first has a description', () => {
+  test('every level that an operator can enable has a description', () => {
     for (const [name, { level }] of Object.entries(features)) {
       assert.equal(supportedFeatures.get(name), level);
-      for (let next = 2; next <= level; next++) assert.notEqual(whatLevelBrings(name, next), '', `${name} ${next}`);
+      for (let next = servedLevel.level + 1; next <= level; next++)
+        assert.notEqual(whatLevelBrings(name, next), '', `${name} ${next}`);
       assert.equal(whatLevelBrings(name, level + 1), '');
     }
     assert.equal(whatLevelBrings('no such feature', 2), '');
@@ -21,16 +29,11 @@ describe('features', () => {
   });
 
   test('the error for a missing level names the level and the remedy', () => {
-    const wanted = { name: 'metadata.version', level: 2, what: 'moving replicas' } as const;
-    requireLevel(new Map([['metadata.version', 2]]), wanted);
-    assert.throws(
-      () => requireLevel(new Map(), wanted),
-      (error) =>
-        isDomainError(error) &&
-        error.code === 'UNSUPPORTED_VERSION' &&
-        /moving replicas needs metadata.version 2, and the cluster is at 1: run "fleetmq cluster upgrade"/.test(
-          error.message,
-        ),
-    );
+    const wanted = { name: 'metadata.version', level: 25, what: 'an example' } as const;
+    const at = (level) => () => requireLevel(new Map([['metadata.version', level]]), wanted);
+    assert.doesNotThrow(at(25));
+    const message = /an example needs metadata.version 25, and the cluster is at 24: run "fleetmq cluster upgrade"/;
+    assert.throws(at(24), { code: 'UNSUPPORTED_VERSION', message });
+    assert.throws(at(23), { code: 'NOT_AVAILABLE', message: /at 23: see the controllers' logs/ });
   });
 });

@@ -11,11 +11,6 @@
  * offset. Once it is open, the source's records from that offset on are late.
  */
 
-/** An older broker would take an import for a restore whose plan is lost. */
-export const importLevel = { name: 'metadata.version', level: 21, what: 'importing topics' } as const;
-
-export const importPositionsLevel = { name: 'metadata.version', level: 22, what: "an import's positions" } as const;
-
 /** See `ImportPosition` in proto/controller/metadata_log.proto. */
 export interface ImportPosition {
   readonly offset: number;

@@ -3,50 +3,14 @@ export { CursorEncoder, type CursorEntry, cursorEntriesMax, decodeCursor, encode
 export { equalValues } from './equal.ts';
 export { differenceOf, type MetadataEvent, partitionKey } from './events.ts';
 export {
-  appendLevel,
-  applicationsLevel,
-  backupHistoryLevel,
-  backupLevel,
-  borrowingLevel,
-  correctedClockLevel,
-  demotionLevel,
-  endUsersLevel,
-  extendLevel,
   type FeatureLevels,
   features,
-  formerPasswordsLevel,
-  groupedReplicationLevel,
   hasLevel,
-  idleMembersLevel,
-  jobChangesLevel,
-  jobOptionsLevel,
-  jobOrderLevel,
-  jobStreamsLevel,
-  jobUpdatesLevel,
-  kafkaAclsLevel,
-  kafkaLevel,
-  kafkaParityLevel,
-  largeRecordsLevel,
   levelOf,
-  longIdsLevel,
-  manyProducersLevel,
-  membershipLevel,
-  namedTransactionsLevel,
-  partitionAclsLevel,
-  queuesLevel,
   raisingLevel,
-  removalLevel,
   requireLevel,
-  restoreOutcomeLevel,
-  schemasLevel,
-  sessionTimeoutLevel,
-  sha512Level,
-  spilledIdsLevel,
-  subjectRevocationLevel,
+  servedLevel,
   supportedFeatures,
-  tieringLevel,
-  trimmedRecordsLevel,
-  unchangedKeysLevel,
   unsupportedFeature,
   whatLevelBrings,
 } from './features.ts';
@@ -58,7 +22,6 @@ export { assertSafeForInternal, liftInternalLimits } from './internal-settings.t
 export { groupsTopic, isInternalTopic, partitionOfId, transactionsTopic } from './internal-topics.ts';
 export { kafkaOperations } from './kafka-operations.ts';
 export { kafkaSettings, longMax } from './kafka-settings.ts';
-export { levelDescriptions } from './level-descriptions.ts';
 export { joinSnapshotParts, snapshotParts } from './parts.ts';
 export { type SettingWithOption, settingsWithOptions, takesFalse } from './queue-options.ts';
 export { queueDeclarations } from './queue-settings.ts';
@@ -66,13 +29,10 @@ export { effectiveQueueConfig, type QueueConfig } from './queues.ts';
 export { RefusedTopics } from './refused-topics.ts';
 export * from './remote-log.ts';
 export {
-  granularityLevel,
   hasSegmentMarker,
   keepsSegments,
-  recordExpiryLevel,
   segmentGranularity,
   segmentMarker,
-  segmentSettingAt,
 } from './retention-granularity.ts';
 export * from './schemas.ts';
 export * from './secured-data.ts';
@@ -92,11 +52,9 @@ export {
   isBackedUp,
   isQueue,
   normalizeTopicConfig,
-  normalizeTopicConfigFor,
   schemaCompatibilityOf,
   type TopicConfig,
   type TopicConfigEntry,
-  topicSettingLevel,
   validateClusterConfig,
   validateTopicConfig,
 } from './settings.ts';

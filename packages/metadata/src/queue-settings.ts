@@ -3,14 +3,6 @@
  * flags of `fleetmq queue` and the manual are all derived from this table. Run `npm run generate` after a change.
  */
 import { jobAttemptsMax, jobDelayMaxMs, jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared';
-import {
-  applicationsLevel,
-  jobOptionsLevel,
-  jobOrderLevel,
-  jobStreamsLevel,
-  jobUpdatesLevel,
-  queuesLevel,
-} from './features.ts';
 import { dayMs, type QueueSetting } from './setting-declaration.ts';
 
 export const queueDeclarations = {
@@ -19,7 +11,6 @@ export const queueDeclarations = {
     min: 1,
     max: jobAttemptsMax,
     defaultValue: '3',
-    level: queuesLevel.level,
     description: 'How many times a job may fail before it is dead.',
     option: { name: 'attempts', flag: '--attempts', help: 'how many times a job may fail before it is dead' },
   },
@@ -28,7 +19,6 @@ export const queueDeclarations = {
     min: 0,
     max: jobDelayMaxMs,
     defaultValue: '1000',
-    level: queuesLevel.level,
     description: "The delay before a job's first retry, in milliseconds. It doubles with each further failure.",
     option: { name: 'backoffMs', flag: '--backoff', help: 'the delay before the first retry, which then doubles' },
   },
@@ -37,7 +27,6 @@ export const queueDeclarations = {
     min: 0,
     max: jobDelayMaxMs,
     defaultValue: String(60 * 60_000),
-    level: queuesLevel.level,
     description:
       'The backoff stops doubling at this many milliseconds. If `queue.backoff.ms` is longer, every retry waits that long instead.',
     option: { name: 'maxBackoffMs', flag: '--max-backoff', help: 'the delay at which the backoff stops doubling' },
@@ -47,7 +36,6 @@ export const queueDeclarations = {
     min: 1_000,
     max: dayMs,
     defaultValue: '20000',
-    level: queuesLevel.level,
     description:
       'A job is delivered again if its worker is silent for this many milliseconds. Setting it turns off [early expiry](docs/using/queues.md#running-workers).',
     option: { name: 'leaseMs', flag: '--lease', help: 'deliver a job again if its worker is silent for this long' },
@@ -57,7 +45,6 @@ export const queueDeclarations = {
     min: 0,
     max: jobDelayMaxMs,
     defaultValue: String(dayMs),
-    level: queuesLevel.level,
     description: "How long a job's ID is remembered after the job has completed, in milliseconds.",
     option: { name: 'deduplicationMs', flag: '--deduplication', help: "how long a completed job's ID is remembered" },
   },
@@ -66,7 +53,6 @@ export const queueDeclarations = {
     min: 0,
     max: 1_000_000_000,
     defaultValue: '0',
-    level: applicationsLevel.level,
     description: 'How many attempts all workers together may start within `queue.rate.ms`.',
     off: 'means no limit',
     option: {
@@ -81,7 +67,6 @@ export const queueDeclarations = {
     min: 1,
     max: jobDelayMaxMs,
     defaultValue: '1000',
-    level: applicationsLevel.level,
     description: 'The sliding window of `queue.rate.max`, in milliseconds.',
   },
   'queue.results.ms': {
@@ -89,7 +74,6 @@ export const queueDeclarations = {
     min: 0,
     max: jobDelayMaxMs,
     defaultValue: '0',
-    level: applicationsLevel.level,
     description: "How long a finished job's result is kept, in milliseconds.",
     off: 'keeps none',
     option: {
@@ -106,7 +90,6 @@ export const queueDeclarations = {
     max: longJobDelayMaxMs,
     unlimited: -1,
     defaultValue: '-1',
-    level: jobOptionsLevel.level,
     description: 'A dead job is removed after this many milliseconds.',
     off: 'keeps it until it is retried or discarded',
     option: {
@@ -122,7 +105,6 @@ export const queueDeclarations = {
     max: 100_000_000,
     unlimited: -1,
     defaultValue: '-1',
-    level: jobUpdatesLevel.level,
     description: 'Only this many dead jobs are kept, and the oldest are removed.',
     off: 'keeps any number',
     option: {
@@ -137,7 +119,6 @@ export const queueDeclarations = {
     min: 1,
     max: jobPriorityLevelsMax,
     defaultValue: '1',
-    level: jobOptionsLevel.level,
     description:
       'How many [priorities](docs/using/queues.md#priorities) jobs can have. Priority 1 runs first, and a job without one runs last.',
     option: {
@@ -152,7 +133,6 @@ export const queueDeclarations = {
     min: 0,
     max: 100_000,
     defaultValue: '0',
-    level: jobOptionsLevel.level,
     description: 'How many jobs all workers together may run at once.',
     off: 'means no limit',
     option: {
@@ -166,7 +146,6 @@ export const queueDeclarations = {
     kind: 'choice',
     choices: ['due', 'added'],
     defaultValue: 'due',
-    level: jobOrderLevel.level,
     description:
       'With `due`, due jobs [start](docs/using/queues.md#order) by their due times, and with `added` in the order of adding. After a change, the jobs that the queue has already read keep their turns.',
     option: {
@@ -181,7 +160,6 @@ export const queueDeclarations = {
     choices: [''],
     namesTopic: true,
     defaultValue: '',
-    level: jobStreamsLevel.level,
     description:
       'The topic to which running jobs [write their output](docs/reference/queues.md#stream-a-jobs-output) in chunks. It cannot be a queue, a compacted topic or an internal one.',
     off: 'turns streaming off',
@@ -197,7 +175,6 @@ export const queueDeclarations = {
     kind: 'choice',
     choices: ['false', 'true'],
     defaultValue: 'false',
-    level: queuesLevel.level,
     description: 'While `true`, no job is leased. Jobs can still be added, and running ones finish.',
   },
 } as const satisfies Record<`queue.${string}`, QueueSetting>;

@@ -1,6 +1,6 @@
 /**
  * The security objects in the metadata: users, ACLs, quotas, token keys and revocations. Each is one entry under
- * one key, so that a single pair of events and a single command cover all of them. Requires `metadata.version` 6.
+ * one key, so that a single pair of events and a single command cover all of them.
  */
 
 export const aclOperations = [
@@ -27,7 +27,7 @@ export interface Grant {
   /** A name, a prefix, or `*` for every resource of the type. Always `*` for the cluster. */
   readonly resourceName: string;
   readonly prefixed: boolean;
-  /** Limits READ or WRITE on a topic to these partitions. Ascending and never empty. Requires `metadata.version` 16. */
+  /** Limits READ or WRITE on a topic to these partitions. Ascending and never empty. */
   readonly partitions?: readonly number[];
 }
 
@@ -53,11 +53,11 @@ export interface UserEntry {
   readonly salt: Uint8Array;
   readonly storedKey: Uint8Array;
   readonly serverKey: Uint8Array;
-  /** The keys for SCRAM-SHA-512, with the same salt and iterations. Requires `metadata.version` 22. */
+  /** The keys for SCRAM-SHA-512, with the same salt and iterations. */
   readonly sha512?: { readonly storedKey: Uint8Array; readonly serverKey: Uint8Array };
   /** The metadata version at which the credential was set. The state machine assigns it. */
   readonly version: number;
-  /** The last passwords with the same salt and iterations, newest first. Never empty. Requires `metadata.version` 21. */
+  /** The last passwords with the same salt and iterations, newest first. Never empty. */
   readonly former?: readonly {
     readonly storedKey: Uint8Array;
     readonly serverKey: Uint8Array;
@@ -94,7 +94,7 @@ export interface RevocationEntry {
   readonly expiresAtMs: number;
 }
 
-/** Revokes the earlier tokens that `principal` has created for `subject`. Requires `metadata.version` 21. */
+/** Revokes the earlier tokens that `principal` has created for `subject`. */
 export interface SubjectRevocationEntry {
   readonly kind: 'subject-revocation';
   readonly principal: string;

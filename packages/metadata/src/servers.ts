@@ -6,10 +6,6 @@
  */
 import type { BrokerId } from '@fleetmq/shared';
 
-export const serversLevel = { name: 'metadata.version', level: 22, what: 'adding a server' } as const;
-
-export const invitationOriginLevel = { name: 'metadata.version', level: 23 } as const;
-
 /** The distance of a server's listeners from its `listen.client.port`. */
 export const serverPortOffsets = { brokerClient: 10, brokerInternal: 11, join: 20, controller: 21 } as const;
 

@@ -30,8 +30,6 @@ export type TopicSetting = (IntegerSetting | ChoiceSetting) & {
    * In `topicSettings`, this is plain text that also states the range.
    */
   readonly description: string;
-  /** The `metadata.version` that introduced it. Default: 1. */
-  readonly level?: number;
   /** Whether it has no cluster-wide default. The settings of queues never have one, and need not say so. */
   readonly isPerTopic?: boolean;
   /**
@@ -64,6 +62,5 @@ export interface QueueOption {
 }
 
 export type QueueSetting = TopicSetting & {
-  readonly level: number;
   readonly option?: QueueOption;
 };

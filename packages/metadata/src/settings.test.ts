@@ -27,7 +27,7 @@ describe('topic settings', () => {
       ['retention.bytes', 'Unlimited', '-1'],
       ['segment.bytes', '64 MiB', '67108864'],
       ['flush.interval.ms', '3,600,000', '3600000'],
-      ['max.message.bytes', '50000000', '3145728'],
+      ['max.message.bytes', '50000000', '15728640'],
       ['max.compaction.lag.ms', '9223372036854775807', '-1'],
       ['message.timestamp.type', 'logappendtime', 'LogAppendTime'],
       ['local.retention.ms', '1d', '86400000'],

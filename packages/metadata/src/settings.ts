@@ -8,12 +8,11 @@
  * so that a topic with one replica stays writable.
  */
 
-import { hasLevel, kafkaParityLevel, largeRecordsLevel, queuesLevel } from './features.ts';
 import { safeInternalValue } from './internal-settings.ts';
 import { isInternalTopic } from './internal-topics.ts';
 import { flushDemandOf, kafkaSettings, localRetentionOf } from './kafka-settings.ts';
 import { isTiered } from './remote-log.ts';
-import { hasSegmentMarker, keepsSegments, recordExpiryLevel } from './retention-granularity.ts';
+import { hasSegmentMarker, keepsSegments } from './retention-granularity.ts';
 import { dayMs, mib, safeMax } from './setting-declaration.ts';
 import { settingNamed, type TopicSettingName, topicSettingNames, topicSettings } from './setting-table.ts';
 import { invalid, normalizeValue } from './setting-values.ts';
@@ -60,8 +59,7 @@ export interface TopicConfig {
 /** Without a name, it counts as an ordinary topic. */
 type ConfiguredTopic = Pick<TopicImage, 'config'> & { readonly name?: string };
 
-/** Without features, it counts as being at the highest levels, but without large records. */
-type ConfiguredCluster = Pick<ClusterImage, 'config'> & Partial<Pick<ClusterImage, 'features'>>;
+type ConfiguredCluster = Pick<ClusterImage, 'config'>;
 
 /** A setting's value and where it was set. */
 export interface TopicConfigEntry<Name = TopicSettingName> {
@@ -93,39 +91,24 @@ function isOfQueue(name: string, value?: string): boolean {
   return name.startsWith('queue.') || (name === 'cleanup.policy' && value === 'queue');
 }
 
-/** The `metadata.version` from which a setting may be stored. An unknown name has 1, and fails validation instead. */
-export function topicSettingLevel(name: string, value?: string): number {
-  if (name === 'cleanup.policy' && value === 'queue') return queuesLevel.level;
-  if (name === 'max.message.bytes' && Number(value) > ordinaryMessageBytesMax) return largeRecordsLevel.level;
-  if (kafkaSettings.has(name)) return kafkaParityLevel.level;
-  return settingNamed(name)?.level ?? 1;
-}
-
 /**
  * Converts settings as people write them (`7d`, `64 MiB`, `delete, compact`) to the form in which they are stored.
- * Throws INVALID_CONFIG for the first one that is unknown, malformed or out of range. The result is valid for any topic at any
- * `metadata.version`, so `max.message.bytes` is at most 3 MiB.
+ * Throws INVALID_CONFIG for the first one that is unknown, malformed or out of range. `max.message.bytes` is lowered to what the
+ * topic may have with these changes.
  */
-export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<string, string> {
-  return normalizeTopicConfigFor(config, { config: new Map() }, {});
-}
-
-/** Like `normalizeTopicConfig`, but keeps a larger `max.message.bytes` if this topic, with these changes, may have it. */
-export function normalizeTopicConfigFor(
+export function normalizeTopicConfig(
   changes: ReadonlyMap<string, string>,
-  topic: ConfiguredTopic,
-  cluster: Pick<ConfiguredCluster, 'features'>,
+  topic: ConfiguredTopic = { config: new Map() },
 ): Map<string, string> {
   const normal = new Map([...changes].map(([name, value]) => [name, normalizeValue(name, value)]));
   if (Number(normal.get('max.message.bytes') ?? 0) <= ordinaryMessageBytesMax) return normal;
   const changed = { ...topic, config: new Map([...topic.config, ...normal]) };
-  if (!mayHaveLargeRecords(changed, cluster)) normal.set('max.message.bytes', String(ordinaryMessageBytesMax));
+  if (!mayHaveLargeRecords(changed)) normal.set('max.message.bytes', String(ordinaryMessageBytesMax));
   return normal;
 }
 
 /** Coordinators keep the records of queues and internal topics in memory. */
-function mayHaveLargeRecords(topic: ConfiguredTopic, { features }: Pick<ConfiguredCluster, 'features'>): boolean {
-  if (features === undefined || !hasLevel(features, largeRecordsLevel)) return false;
+function mayHaveLargeRecords(topic: ConfiguredTopic): boolean {
   return !isQueue(topic) && !isInternalTopic(topic.name ?? '');
 }
 
@@ -186,7 +169,7 @@ export function effectiveTopicConfig(
     timestampAfterMaxMs: limitOf(text('message.timestamp.after.max.ms')),
     enforcesSchema: text('schema.enforce') === 'true',
     ...(text('cleanup.policy') === 'queue' && { isQueue: true }),
-    ...(mayHaveLargeRecords(topic, cluster) && { mayHaveLargeRecords: true }),
+    ...(mayHaveLargeRecords(topic) && { mayHaveLargeRecords: true }),
     ...(text('erasable') === 'true' && { isErasable: true }),
     ...(text('cleanup.policy') === 'compact,delete' &&
       text('retention.granularity') === 'record' && { expiresRecords: true }),
@@ -211,7 +194,7 @@ export function describeTopicConfig(
   return names.map((name) => {
     const { description } = topicSettings[name];
     const entry = { name, ...lookUp(name, topic, cluster, replicationFactor), description };
-    const cap = mayHaveLargeRecords(topic, cluster) ? topicSettings['max.message.bytes'].max : ordinaryMessageBytesMax;
+    const cap = mayHaveLargeRecords(topic) ? topicSettings['max.message.bytes'].max : ordinaryMessageBytesMax;
     const isAtCap = name === 'max.message.bytes' && Number(entry.value) === cap;
     return isAtCap ? { note: 'the maximum, to which any larger value is lowered', ...entry } : entry;
   });
@@ -270,15 +253,9 @@ function lookUpStored(
   const own = topic.config.get(name) ?? impliedValue(name, topic.config);
   if (own !== undefined) return { value: own, source: 'topic' };
   const shared = cluster.config.get(name);
-  const value = shared ?? defaultOf(name, cluster);
+  const value = shared ?? topicSettings[name].defaultValue;
   const capped = name === 'min.insync.replicas' && Number(value) > replicationFactor;
   return { value: capped ? String(replicationFactor) : value, source: shared === undefined ? 'default' : 'cluster' };
-}
-
-function defaultOf(name: TopicSettingName, { features }: ConfiguredCluster): string {
-  const isBySegment =
-    name === 'retention.granularity' && features !== undefined && !hasLevel(features, recordExpiryLevel);
-  return isBySegment ? 'segment' : topicSettings[name].defaultValue;
 }
 
 /** Returns the value that follows from one of the topic's `kafkaSettings`. */

@@ -1,9 +1,3 @@
-/**
- * Declares the settings that every topic has, in the order of the manual. Names follow Kafka's topic configs where the meaning
- * is the same, and kafka-settings.ts has the rest of Kafka's. Run `npm run generate` after a change.
- */
-import { applicationsLevel, backupExclusionLevel, erasureLevel, kafkaParityLevel, schemasLevel } from './features.ts';
-import { granularityLevel } from './retention-granularity.ts';
 import { dayMs, kib, mib, safeMax, type TopicSetting } from './setting-declaration.ts';
 
 export const topicDeclarations = {
@@ -27,7 +21,6 @@ export const topicDeclarations = {
     kind: 'choice',
     choices: ['record', 'segment'],
     defaultValue: 'record',
-    level: granularityLevel.level,
     description:
       'Applies only to `compact,delete`. With `record`, each record [expires](docs/using/tables.md#expiry) `retention.ms` after its append. With `segment`, it stays until its whole segment has expired.',
   },
@@ -75,7 +68,6 @@ export const topicDeclarations = {
     max: safeMax,
     unlimited: -1,
     defaultValue: '-1',
-    level: kafkaParityLevel.level,
     description:
       'Compaction starts once a record has waited this many milliseconds for it, even in the active segment of an idle partition. It also limits how long erased records stay on disk. -1 means 1 day in an erasable topic or a queue, and otherwise no limit. A [backup](docs/operating/backup.md#erased-records-and-deleted-rows) can lower these defaults.',
   },
@@ -83,7 +75,6 @@ export const topicDeclarations = {
     kind: 'choice',
     choices: ['false', 'true'],
     defaultValue: 'false',
-    level: erasureLevel.level,
     description:
       'If `true`, records can be [erased](docs/reference/topics.md#erasing) by key. It cannot be turned off again, and is refused with tiered storage and for queues, which do not need it.',
     isPerTopic: true,
@@ -92,7 +83,6 @@ export const topicDeclarations = {
     kind: 'choice',
     choices: ['true', 'false'],
     defaultValue: 'true',
-    level: backupExclusionLevel.level,
     description:
       "If `false`, the backup [leaves out the topic's records](docs/operating/backup.md#leave-a-topic-out), and a restore creates the topic empty. That is refused for queues and internal topics, and with tiered storage.",
     isPerTopic: true,
@@ -104,7 +94,7 @@ export const topicDeclarations = {
     isCapped: true,
     defaultValue: String(mib),
     description:
-      'Largest accepted record or batch in bytes, after compression. Values above 3 MiB allow [large records](docs/reference/topics.md#large-records). A value above the maximum is stored and reported as the maximum. The maximum is only 3 MiB for a queue, and in a cluster below `metadata.version` 24.',
+      'Largest accepted record or batch in bytes, after compression. Values above 3 MiB allow [large records](docs/reference/topics.md#large-records). A value above the maximum is stored and reported as the maximum. The maximum is only 3 MiB for a queue.',
   },
   'min.insync.replicas': {
     kind: 'count',
@@ -132,7 +122,6 @@ export const topicDeclarations = {
     kind: 'choice',
     choices: ['CreateTime', 'LogAppendTime'],
     defaultValue: 'CreateTime',
-    level: kafkaParityLevel.level,
     description:
       "`CreateTime` keeps the timestamps that producers set. `LogAppendTime` gives new records [the leader's time](docs/reference/topics.md#append-times) instead.",
   },
@@ -158,7 +147,6 @@ export const topicDeclarations = {
     kind: 'choice',
     choices: ['full', 'backward'],
     defaultValue: 'full',
-    level: applicationsLevel.level,
     description:
       'With `full`, a new version of a JSON Schema may only add optional properties. With `backward`, it may also [accept more](docs/reference/schema-compatibility.md#json-schema), such as a new enum value.',
   },
@@ -166,7 +154,6 @@ export const topicDeclarations = {
     kind: 'choice',
     choices: ['false', 'true'],
     defaultValue: 'false',
-    level: schemasLevel.level,
     description:
       "If `true`, the leader [refuses records](docs/using/schemas.md#enforcement) that do not match the topic's schema, and all records while the topic has none.",
     isPerTopic: true,

@@ -65,13 +65,12 @@ export interface BrokerImage {
    */
   readonly cleanStart?: true;
   /**
-   * An operator has drained the broker. Until that is cancelled, it is `draining` whenever it is in service. Requires
-   * metadata.version 3.
+   * An operator has drained the broker. Until that is cancelled, it is `draining` whenever it is in service.
    */
   readonly drained?: true;
-  /** The broker is about to stop, and joins no ISR. Requires metadata.version 3. */
+  /** The broker is about to stop, and joins no ISR. */
   readonly stopping?: true;
-  /** The broker is demoted: it leads, and is in an ISR, only where it is needed. Requires metadata.version 15. */
+  /** The broker is demoted: it leads, and is in an ISR, only where it is needed. */
   readonly slow?: SlowPart;
 }
 
@@ -85,19 +84,19 @@ export interface TopicImage {
   /** Whether the cluster itself creates and writes the topic. */
   readonly internal: boolean;
   readonly partitionCount: number;
-  /** Set while a restore or an import (imports.ts) fills the topic, which clients cannot use. Requires metadata.version 10. */
+  /** Set while a restore or an import (imports.ts) fills the topic, which clients cannot use. */
   readonly restoreId?: string;
-  /** The restore that has filled and opened the topic. Requires metadata.version 20. */
+  /** The restore that has filled and opened the topic. */
   readonly restoredBy?: string;
-  /** By partition, for an imported topic (imports.ts). Requires metadata.version 22. */
+  /** By partition, for an imported topic (imports.ts). */
   readonly importPositions?: readonly ImportPosition[];
-  /** Oldest first. Absent if the topic has no schema. Requires metadata.version 12. */
+  /** Oldest first. Absent if the topic has no schema. */
   readonly schemas?: readonly SchemaVersion[];
   /** The highest schema version that the topic has ever had, so that no number is reused. */
   readonly lastSchemaVersion?: number;
-  /** The replication factor, if it was chosen explicitly. Requires metadata.version 22. */
+  /** The replication factor, if it was chosen explicitly. */
   readonly chosenReplicas?: number;
-  /** An operator has assigned replicas, so the cluster keeps their order. Requires metadata.version 22. */
+  /** An operator has assigned replicas, so the cluster keeps their order. */
   readonly manuallyPlaced?: true;
 }
 
@@ -130,7 +129,7 @@ export interface PartitionImage {
   readonly move?: PartitionMove;
   /** The latest unclean election. Absent if there has never been one. */
   readonly uncleanElection?: UncleanElection;
-  /** Absent unless the partition has used tiered storage. Requires metadata.version 19. */
+  /** Absent unless the partition has used tiered storage. */
   readonly remote?: RemoteLog;
 }
 
@@ -164,7 +163,7 @@ export interface ReassignmentImage {
   readonly endedAtMs: number;
   /** The rate at which each broker may send to the replicas that this reassignment adds. Absent if unthrottled. */
   readonly bytesPerSecondMax?: number;
-  /** The cluster started it, because a server joined or is leaving. Requires metadata.version 22. */
+  /** The cluster started it, because a server joined or is leaving. */
   readonly automatic?: true;
 }
 
@@ -179,9 +178,9 @@ export interface ClusterImage {
   readonly features: ReadonlyMap<string, number>;
   /** The metadata version at which `config` last changed. It is 0 before metadata.version 2. */
   readonly configVersion: MetadataVersion;
-  /** The latest restore of another cluster's whole backup. Requires metadata.version 20. */
+  /** The latest restore of another cluster's whole backup. */
   readonly origin?: ClusterOrigin;
-  /** Absent until the first invitation has been created. Requires metadata.version 22. */
+  /** Absent until the first invitation has been created. */
   readonly servers?: ServerRegistry;
 }
 

@@ -20,11 +20,8 @@ import {
   type BrokerImage,
   effectiveTopicConfig,
   endpointOf,
-  hasLevel,
   importIdOf,
   isQueue,
-  jobOptionsLevel,
-  jobUpdatesLevel,
   type ListenerName,
   type MetadataImage,
   type PartitionImage,
@@ -56,8 +53,8 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),
     deleteRetentionMs: BigInt(deleteRetentionMs),
     hasManyHeaders: config.mayHaveLargeRecords === true,
-    hasJobOptions: isQueue(topic) && hasLevel(image.cluster.features, jobOptionsLevel),
-    hasJobUpdates: isQueue(topic) && hasLevel(image.cluster.features, jobUpdatesLevel),
+    hasJobOptions: isQueue(topic),
+    hasJobUpdates: isQueue(topic),
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * The limits of records that are larger, or have more headers, than releases before 0.9.0 accept. They need metadata.version 24.
+ * The limits of large records, which have over 3 MiB or over 1,000 headers.
  *
  * Invariant: a large batch is stored uncompressed. The decompression limits are therefore the same for every topic and release, and a
  * small batch never makes a reader allocate a large buffer.

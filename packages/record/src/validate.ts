@@ -173,10 +173,7 @@ function checkProducer(header: BatchHeader, limits: BatchLimits): void {
     throw new DomainError('INVALID_REQUEST', 'a transactional batch needs a producer ID');
   }
   if (header.attributes === attribute.transactional && header.idempotencyKey !== '' && !limits.allowsTransactionalKey) {
-    throw new DomainError(
-      'INVALID_REQUEST',
-      'a transactional batch cannot have an idempotency_key below metadata.version 23; its sequence number prevents duplicates',
-    );
+    throw new DomainError('INVALID_REQUEST', 'a transactional batch with an idempotency_key needs a transactional_id');
   }
   if (header.baseSequence >= sequenceModulus) {
     throw new DomainError('INVALID_REQUEST', `base_sequence ${header.baseSequence} is outside 0..2^31-1`);

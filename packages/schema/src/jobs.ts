@@ -4,8 +4,6 @@
  */
 import type { RecordError } from '@fleetmq/shared';
 import type { CompatibilityMode, IdentifiedSchema, SchemaDefinition, SchemaFinding } from './definition.ts';
-import { parseJsonSchema } from './json-document.ts';
-import { declaredDraft } from './json-drafts.ts';
 
 export interface SchemaJobs {
   /** Checks a new version, and compares it with earlier ones. Throws INVALID_REQUEST if it is not a usable schema. */
@@ -52,11 +50,6 @@ export interface Validation {
   readonly faults: readonly RecordError[];
   /** The index at which to continue, if the job has used up its time slice. */
   readonly next: number | undefined;
-}
-
-/** Whether a valid schema uses a draft that the checker of release 0.3.0 cannot compile. */
-export function usesEarlyDraft({ format, content }: SchemaDefinition): boolean {
-  return format === 'json-schema' && ['draft-04', 'draft-06'].includes(declaredDraft(parseJsonSchema(content)) ?? '');
 }
 
 /** A check ends once it has found this many records at fault. */

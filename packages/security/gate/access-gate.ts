@@ -16,7 +16,6 @@ import {
   type Caller,
   decodeSubject,
   denialDetails,
-  hasKafkaRules,
   peerHost,
   Quotas,
   Rights,
@@ -70,7 +69,6 @@ export class AccessGate implements Disposable {
   /** By the key of the revocation that they wait for, so that one revocation does not visit every stream. */
   readonly #subjectListeners = new Map<string, Set<() => void>>();
   #revision = 0;
-  #hasKafkaRules = false;
 
   constructor(options: AccessGateOptions) {
     this.options = options;
@@ -195,10 +193,8 @@ export class AccessGate implements Disposable {
       if (event.kind !== 'security-changed' || event.entry.kind !== 'subject-revocation') continue;
       for (const listener of this.#subjectListeners.get(securityKey(event.entry)) ?? []) listener();
     }
-    const metadata = this.options.metadata();
-    const { revision } = metadata.security;
-    if (revision === this.#revision && hasKafkaRules(metadata) === this.#hasKafkaRules) return;
-    this.#hasKafkaRules = hasKafkaRules(metadata);
+    const { revision } = this.options.metadata().security;
+    if (revision === this.#revision) return;
     this.#revision = revision;
     for (const listener of this.#listeners) listener();
   }

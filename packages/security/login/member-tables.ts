@@ -1,5 +1,5 @@
 /** Ties each `keys_from` grant of a new token to its table's current ID, so that a recreated table grants the token nothing. */
-import { isQueue, membershipLevel, requireLevel } from '@fleetmq/metadata';
+import { isQueue } from '@fleetmq/metadata';
 import type { Caller, ScopeGrant } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
@@ -14,7 +14,6 @@ export async function withTableIds(
   const { principal, host } = creator;
   const tables = new Set(grants.flatMap(({ keysFrom }) => keysFrom ?? []));
   if (tables.size === 0) return grants;
-  requireLevel(watch.image.cluster.features, membershipLevel);
   for (const table of tables) {
     if (authorizer.allows(creator, { operation: 'READ', resourceType: 'topic', resourceName: table })) continue;
     const reason = `${principal} may not READ topic ${JSON.stringify(table.slice(0, 260))}, which keysFrom needs`;

@@ -108,8 +108,3 @@ test('an invalid scope or lifetime is refused with the cause', async () => {
     await assert.rejects(mint(request), { code: 'INVALID_REQUEST', message });
   }
 });
-
-test('a scope cannot name partitions until all nodes understand them', async () => {
-  const { mint } = await start();
-  await assert.rejects(mint({ scope: [{ ...readChat, partitions: [0] }] }), { code: 'UNSUPPORTED_VERSION' });
-});

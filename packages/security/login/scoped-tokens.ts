@@ -1,18 +1,5 @@
-/**
- * Creates scoped tokens. A scoped token acts as its creator, and every call checks both its scope and the creator's
- * current ACLs, so it can never do more than the creator. It ends with the credential behind it (the password, the
- * certificate or the OIDC token), and with a Logout of the creator's session. It survives the mere expiry of that session,
- * because a backend replaces its session regularly while its browsers still use their tokens.
- */
-import { endUsersLevel, partitionAclsLevel, requireLevel } from '@fleetmq/metadata';
 import type { Caller } from '@fleetmq/security';
-import {
-  checkTokenScope,
-  requireMatchableGrant,
-  requireOperationLevel,
-  type ScopeGrant,
-  type TokenScope,
-} from '@fleetmq/security';
+import { checkTokenScope, requireMatchableGrant, type ScopeGrant, type TokenScope } from '@fleetmq/security';
 import { DomainError, endUserTokenPrefix, randomId } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
 import type { TokenKeys } from './token-keys.ts';
@@ -38,7 +25,7 @@ interface TokenRequest {
 
 /** The gate has already checked that the creator may create tokens. */
 export function createScopedToken(
-  { settings, clock, random, logger, watch }: LoginDeps,
+  { settings, clock, random, logger }: LoginDeps,
   keys: TokenKeys,
   creator: Caller,
   request: TokenRequest,
@@ -51,9 +38,6 @@ export function createScopedToken(
   }
   const limits = checkScope(request);
   const { scope, endUser } = limits;
-  if (endUser !== undefined) requireLevel(watch.image.cluster.features, endUsersLevel);
-  if (scope.some(({ partitions }) => partitions)) requireLevel(watch.image.cluster.features, partitionAclsLevel);
-  for (const grant of scope) requireOperationLevel(watch.image.cluster.features, grant);
   const requestedMs = checkLifetime(request.lifetimeMs, settings['token-max-ms']);
 
   const nowMs = clock.wallMs();

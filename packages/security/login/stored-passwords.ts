@@ -32,7 +32,7 @@ const noKey = new Uint8Array(32);
 const noPassword: StoredPassword = { storedKey: noKey, serverKey: noKey, version: 0 };
 const noSha512Keys = { storedKey: new Uint8Array(64), serverKey: new Uint8Array(64) };
 const sha512Hint =
-  'the SASL mechanism SCRAM-SHA-512 needs a password that was set at metadata.version 22 or later, so set an older one again with "fleetmq user set-password", or use SCRAM-SHA-256';
+  'the SASL mechanism SCRAM-SHA-512 needs a password that was set by release 0.7.0 or later, so set an older one again with "fleetmq user set-password", or use SCRAM-SHA-256';
 
 /** A password without keys for the mechanism gets ones that no proof matches. */
 export function keysFor(

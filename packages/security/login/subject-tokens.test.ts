@@ -4,9 +4,8 @@ import { refused, TestCluster } from './testing/cluster.ts';
 
 const scope = [{ operation: 'READ', resourceType: 'topic', resourceName: 'chat' }];
 
-async function start(level) {
+async function start() {
   const cluster = await TestCluster.start();
-  cluster.setLevel(level);
   const [node, stale] = [cluster.addNode(), cluster.addNode()];
   const caller = node.callerOf(await node.scram());
   const mint = async (at) => (await at.call('createToken', { scope, subject: 'ann' }, { caller })).token;
@@ -15,7 +14,7 @@ async function start(level) {
 }
 
 test('a node that has missed a revocation still creates valid tokens, and the next revocation ends them', async () => {
-  const { node, stale, mint, revoke } = await start(21);
+  const { node, stale, mint, revoke } = await start();
   stale.isLagging = true;
   const before = await mint(stale);
   await revoke();
@@ -27,17 +26,8 @@ test('a node that has missed a revocation still creates valid tokens, and the ne
 });
 
 test('without the controllers, tokens are still created', async () => {
-  const { cluster, node, mint, revoke } = await start(21);
+  const { cluster, node, mint, revoke } = await start();
   await revoke();
   cluster.hasQuorum = false;
   assert.equal(node.callerOf(await mint(node)).endUser.subject, 'ann');
-});
-
-test('it needs level 21, and then covers the tokens from before', async () => {
-  const { cluster, node, mint, revoke } = await start(20);
-  const token = await mint(node);
-  await assert.rejects(revoke(), { code: 'UNSUPPORTED_VERSION' });
-  cluster.setLevel(21);
-  await revoke();
-  assert.throws(() => node.callerOf(token), refused);
 });

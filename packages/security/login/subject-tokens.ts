@@ -5,7 +5,6 @@
  * A token's version was committed before the token existed, so every later revocation ends it.
  */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { hasLevel, requireLevel, subjectRevocationLevel } from '@fleetmq/metadata';
 import { LatestMetadata } from '@fleetmq/metadata/link';
 import type { Caller } from '@fleetmq/security';
 import { checkSubject } from '@fleetmq/security';
@@ -40,19 +39,16 @@ export class SubjectTokens {
    */
   async issuedVersion(): Promise<number> {
     const { image } = this.#deps.watch;
-    if (hasLevel(image.cluster.features, subjectRevocationLevel)) await this.#latest.reachUnlessDown();
+    await this.#latest.reachUnlessDown();
     return Math.max(this.#committedVersion, image.version);
   }
 
   /** Resolves once this node refuses the tokens. The gate has already checked that the caller may create tokens. */
   async revoke({ principal, host, scope }: Caller, subject: string, signal: AbortSignal): Promise<void> {
-    const { watch, latest, calls, logger } = this.#deps;
+    const { watch, calls, logger } = this.#deps;
     if (scope !== undefined)
       throw new DomainError('UNAUTHORIZED', `a scoped token of ${principal} cannot revoke tokens`);
     const request = { version: apiVersion, principal, subject: checkSubject(subject) };
-    // The level may have just been raised.
-    if (!hasLevel(watch.image.cluster.features, subjectRevocationLevel)) await latest.reach();
-    requireLevel(watch.image.cluster.features, subjectRevocationLevel);
     const options = { signal, idempotent: true, timeoutMs: 10_000 };
     const { metadataVersion } = await calls.unary(ControllerBrokerService.method.revokeSubject, request, options);
     logger.info({ audit: true, principal, host, subject }, 'tokens revoked');

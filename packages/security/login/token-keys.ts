@@ -60,7 +60,7 @@ export class TokenKeys {
   #require(keyId: number | undefined): TokenKeyEntry {
     const key = keyId === undefined ? undefined : this.#security().get({ kind: 'token-key', keyId });
     if (key !== undefined) return key;
-    const text = 'the cluster has no token keys yet: the controllers create them in secured mode at metadata.version 6';
+    const text = 'the cluster has no token keys yet: the controllers create them in secured mode';
     throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
   }
 }

@@ -147,39 +147,37 @@ test('a rule for a whole subject applies to that certificate alone, and only its
     { principal, resourceName: 'denied', allow: false },
     { principal: 'User:CN=billing', resourceName: 'denied' },
   ].map(rule);
-  const readable = (identity, hasKafkaRules = true) =>
+  const readable = (identity) =>
     ['own', 'denied'].filter((resourceName) => {
       const subject = { ...alice, principal: 'User:CN=billing', ...identity };
       const access = { operation: 'READ', resourceType: 'topic', resourceName };
-      return new AclIndex(rules, hasKafkaRules).decide(subject, access).allowed;
+      return new AclIndex(rules).decide(subject, access).allowed;
     });
   assert.deepEqual(readable({ distinguishedName: 'CN=billing,OU=pay' }), ['own']);
-  assert.deepEqual(readable({ distinguishedName: 'CN=billing,OU=pay' }, false), ['denied']);
   assert.deepEqual(readable({ distinguishedName: 'CN=billing,OU=ops' }), ['denied']);
   assert.deepEqual(readable({}), []);
   assert.deepEqual(readable({ principal: 'User:cn=billing,OU=pay' }), []);
 });
 
 test('a new rule that would be ignored is refused', () => {
-  const at =
-    (level, fields, isUser = false) =>
+  const check =
+    (fields, isUser = false) =>
     () =>
-      requireEffective(new Map([['metadata.version', level]]), rule(fields), isUser);
+      requireEffective(rule(fields), isUser);
   for (const fields of [
     { principal: 'User:CN=a,OU=b' },
     { principal: 'User:CN=Doe\\, John' },
     { operation: 'CREATE', resourceType: 'cluster', resourceName: '' },
   ]) {
-    assert.throws(at(19, fields), { code: 'UNSUPPORTED_VERSION' });
-    assert.doesNotThrow(at(20, fields));
+    assert.doesNotThrow(check(fields));
   }
   for (const name of ['CN=a,O=Example, Inc.', 'CN=a,TEAM=b', 'CN=a,CN=Users,DC=b', '/O=b/CN=a', 'CN=a,O=b,']) {
-    assert.throws(at(20, { principal: `User:${name}` }), { message: /invalid certificate subject/ }, name);
+    assert.throws(check({ principal: `User:${name}` }), { message: /invalid certificate subject/ }, name);
   }
   for (const name of ['CN=a', 'CN=Doe, John', 'CN=CORP\\dave', 'CN=C++', 'uid=a,dc=b', 'oidc:https://b#OU=c,CN=a']) {
-    assert.doesNotThrow(at(19, { principal: `User:${name}` }), name);
+    assert.doesNotThrow(check({ principal: `User:${name}` }), name);
   }
-  assert.doesNotThrow(at(19, { principal: 'User:cn=a,dc=b' }, true));
+  assert.doesNotThrow(check({ principal: 'User:cn=a,dc=b' }, true));
 });
 
 test('an IPv6 address has one spelling', () => {

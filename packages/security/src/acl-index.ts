@@ -58,16 +58,13 @@ export class AclIndex {
   readonly #bySubject = new Map<string, AclRule[]>();
   /** The deny rules for whole subjects, by the principal of their common name. */
   readonly #subjectDenials = new Map<string, AclRule[]>();
-  readonly #hasKafkaRules: boolean;
 
-  /** Without `hasKafkaRules`, it decides as the releases before `kafkaAclsLevel` do. */
-  constructor(rules: readonly AclRule[], hasKafkaRules = true) {
-    this.#hasKafkaRules = hasKafkaRules;
+  constructor(rules: readonly AclRule[]) {
     this.#byPrincipal = Map.groupBy(rules, (rule) => rule.principal).set(
       unknownGroups,
       rules.filter(({ principal, allow }) => !allow && principal.startsWith('Group:')),
     );
-    for (const [principal, own] of hasKafkaRules ? this.#byPrincipal : []) {
+    for (const [principal, own] of this.#byPrincipal) {
       const certificate = certificateNamedBy(principal);
       if (certificate === undefined) continue;
       append(this.#bySubject, certificate.distinguishedName, own);
@@ -86,7 +83,7 @@ export class AclIndex {
     if (broader !== undefined) return this.decide(subject, { ...access, operation: broader });
     if (access.operation === 'DESCRIBE' && isInternal(access))
       return this.#ifAllowed(subject, alterCluster) ?? decision;
-    if (this.#hasKafkaRules && createsTopic(access)) return this.#ifAllowed(subject, createInCluster) ?? decision;
+    if (createsTopic(access)) return this.#ifAllowed(subject, createInCluster) ?? decision;
     return decision;
   }
 

@@ -34,27 +34,6 @@ test('a check for any or every resource agrees with checking each name', async (
   await fc.assert(property, { seed: testSeed, numRuns: 2_000 });
 });
 
-test('stored rules for a subject or for CREATE on the cluster begin to apply at level 20', () => {
-  const fields = { operation: 'CREATE', prefixed: false, allow: true, host: '*' };
-  const rules = [
-    { ...fields, principal: 'User:CN=a,O=b', resourceType: 'token', resourceName: 'new' },
-    { ...fields, principal: 'User:CN=a', resourceType: 'cluster', resourceName: '*' },
-  ];
-  const metadata = { version: 1, security: { list: () => rules }, cluster: { features: new Map() } };
-  const authorizer = new Authorizer(() => metadata);
-  const forwarded = encodeSubject({ principal: 'User:CN=a', groups: [], host: '', distinguishedName: 'CN=a,O=b' });
-  const subject = decodeSubject(forwarded);
-  const stateAt = (level) => {
-    metadata.version = level;
-    metadata.cluster.features.set('metadata.version', level);
-    const mayCreate = (resourceType, resourceName) =>
-      authorizer.allowsPattern(subject, { operation: 'CREATE', resourceType, resourceName });
-    return [mayCreate('token', 'new'), mayCreate('topic', 'new'), mayCreate('topic', ''), authorizer.aclVersion];
-  };
-  assert.deepEqual(stateAt(19), [false, false, false, 19]);
-  assert.deepEqual(stateAt(20), [true, true, true, 20]);
-});
-
 test('a partition follows the rules that include it, and the whole topic needs every possible partition', async () => {
   const grant = fc.record({
     operation: fc.constantFrom('READ', 'WRITE'),

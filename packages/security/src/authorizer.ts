@@ -2,13 +2,12 @@
  * Decides accesses by the ACLs in a node's metadata and by the scope of the caller's token. Decisions are cached per
  * subject object, and discarded as soon as any ACL changes.
  */
-import { type AclRule, type Grant, hasLevel, kafkaAclsLevel, type MetadataImage } from '@fleetmq/metadata';
+import type { AclRule, Grant, MetadataImage } from '@fleetmq/metadata';
 import { type Access, AclIndex, covers, dividesTopic } from './acl-index.ts';
 import { broaderOperations, isClusterCreate } from './kafka-rules.ts';
 import type { Subject } from './subject.ts';
 
-/** Without `cluster`, every feature level counts as reached. */
-export type SecurityMetadata = Pick<MetadataImage, 'security' | 'version'> & Partial<Pick<MetadataImage, 'cluster'>>;
+export type SecurityMetadata = Pick<MetadataImage, 'security' | 'version'>;
 
 /** The cache starts again when its keys reach this length in total, which is about 50,000 decisions. */
 const cachedCharactersMax = 1_500_000;
@@ -18,14 +17,9 @@ const unnamedPartition = -1;
 /** `per-partition` denies the whole topic, but may allow some of its partitions. */
 type Verdict = 'allowed' | 'denied' | 'per-partition';
 
-export function hasKafkaRules({ cluster }: SecurityMetadata): boolean {
-  return cluster === undefined || hasLevel(cluster.features, kafkaAclsLevel);
-}
-
 export class Authorizer {
   readonly #metadata: () => SecurityMetadata;
   #rules: readonly AclRule[] | undefined;
-  #hasKafkaRules = false;
   #index = new AclIndex([]);
   /** Only the rules that name partitions. */
   #partitionIndex = new AclIndex([]);
@@ -145,14 +139,10 @@ export class Authorizer {
   #refresh(): void {
     const metadata = this.#metadata();
     const rules = metadata.security.list('acl');
-    if (rules === this.#rules && hasKafkaRules(metadata) === this.#hasKafkaRules) return;
-    this.#hasKafkaRules = hasKafkaRules(metadata);
+    if (rules === this.#rules) return;
     this.#rules = rules;
-    this.#index = new AclIndex(rules, this.#hasKafkaRules);
-    this.#partitionIndex = new AclIndex(
-      rules.filter(({ partitions }) => partitions !== undefined),
-      this.#hasKafkaRules,
-    );
+    this.#index = new AclIndex(rules);
+    this.#partitionIndex = new AclIndex(rules.filter(({ partitions }) => partitions !== undefined));
     this.#aclVersion = metadata.version;
     this.#clearCache();
   }

@@ -1,7 +1,7 @@
 export { type Access, AclIndex, unknownGroups } from './acl-index.ts';
 export * from './administrators.ts';
 export { AuditLog, type AuditSource } from './audit-log.ts';
-export { Authorizer, hasKafkaRules, type SecurityMetadata } from './authorizer.ts';
+export { Authorizer, type SecurityMetadata } from './authorizer.ts';
 export type { Caller, Session } from './caller.ts';
 export * from './distinguished-name.ts';
 export * from './end-user.ts';

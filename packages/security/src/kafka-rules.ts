@@ -1,16 +1,5 @@
-/**
- * Recognizes the rules that take effect only at `kafkaAclsLevel`: those for a certificate's whole subject, and those for the
- * operations that came from Kafka. Earlier releases stored rules for subjects and for CREATE on the cluster, and ignored them.
- */
-import {
-  type AclOperation,
-  type AclRule,
-  type FeatureLevels,
-  type Grant,
-  kafkaAclsLevel,
-  kafkaOperations,
-  requireLevel,
-} from '@fleetmq/metadata';
+/** Recognizes the rules that Kafka's ACLs brought: those for a certificate's whole subject, and those for its other operations. */
+import type { AclOperation, AclRule, Grant } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { parseDistinguishedName } from './distinguished-name.ts';
 
@@ -39,22 +28,13 @@ export function isClusterCreate({ operation, resourceType }: Pick<Grant, 'operat
   return operation === 'CREATE' && resourceType === 'cluster';
 }
 
-/** Throws UNSUPPORTED_VERSION if some nodes may not know the grant's operation. */
-export function requireOperationLevel(features: FeatureLevels, { operation }: Grant): void {
-  if (kafkaOperations.has(operation)) requireLevel(features, { ...kafkaAclsLevel, what: `the operation ${operation}` });
-}
-
 /**
  * Refuses a new rule that would be stored and ignored. `isUser` says that a password user has the principal's name, which
- * may look like a subject. Throws INVALID_REQUEST or UNSUPPORTED_VERSION.
+ * may look like a subject. Throws INVALID_REQUEST.
  */
-export function requireEffective(features: FeatureLevels, rule: AclRule, isUser: boolean): void {
-  const { principal } = rule;
-  if (isClusterCreate(rule)) requireLevel(features, { ...kafkaAclsLevel, what: 'CREATE on the cluster' });
-  if (isUser) return;
-  if (certificateNamedBy(principal) !== undefined) {
-    requireLevel(features, { ...kafkaAclsLevel, what: "a rule for a certificate's whole subject" });
-  } else if (/^User:(?!oidc:)(.*[,+;/])? *CN *=/is.test(principal) && /[,+;] *[\w.]+ *=|^User:\//.test(principal)) {
+export function requireEffective({ principal }: AclRule, isUser: boolean): void {
+  if (isUser || certificateNamedBy(principal) !== undefined) return;
+  if (/^User:(?!oidc:)(.*[,+;/])? *CN *=/is.test(principal) && /[,+;] *[\w.]+ *=|^User:\//.test(principal)) {
     throw new DomainError(
       'INVALID_REQUEST',
       `invalid certificate subject ${JSON.stringify(principal)}: expected the form "User:CN=billing,O=Example\\, Inc." ` +

@@ -9,10 +9,9 @@ import { record } from './testing/one-broker.ts';
 
 const topicPartition = { topic: 'a', partition: 0 };
 
-async function start(ids, level = 12) {
+async function start(ids) {
   // A stopped follower must stay in the ISR, however long a test takes.
   const fleet = await TestFleet.start(ids, { lagTimeMaxMs: 600_000 });
-  fleet.controller.setLevel(level);
   const topic = fleet.controller.createTopic('a', ids);
   const replicaOf = (id) => fleet.broker(id).partitions.byName('a', 0);
   await waitFor('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
@@ -47,13 +46,6 @@ test('P27: the condition is checked after deduplication', async () => {
   for (const condition of [undefined, { case: 'anyOffset', value: false }]) {
     await assert.rejects(append(8, { condition }), /needs expected_offset or any_offset/);
   }
-});
-
-test('an append needs metadata.version 12', async () => {
-  const { fleet, append, replicaOf } = await start([1], 11);
-  await using _ = fleet;
-  assert.deepEqual(await append(0), ['UNSUPPORTED_VERSION', 0]);
-  assert.equal(replicaOf(1).log.endOffset, 0);
 });
 
 test('P27: a record that is not committed is not a conflict, and the append succeeds once it is truncated', async () => {

@@ -9,7 +9,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { unconfirmed } from './domain/high-watermark.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.ts';
-import { TestFleet } from './testing/fleet.ts';
+import { TestFleet, withoutJournal } from './testing/fleet.ts';
 import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
@@ -64,7 +64,7 @@ test('a leader whose disk hangs is reported and replaced, and resumes when the d
 });
 
 test('P21: a follower whose log fails leaves the ISR and is rebuilt from its leader', async () => {
-  await using fleet = await TestFleet.start([2, 3]);
+  await using fleet = await TestFleet.start([2, 3], withoutJournal);
   const disk = new FaultyDisk();
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   const { topicId } = fleet.controller.createTopic('faulty', [2, 3, 1]);
@@ -82,7 +82,7 @@ test('P21: a follower whose log fails leaves the ISR and is rebuilt from its lea
 });
 
 test('P13, P20: a follower that finds corruption before its truncation point keeps the later records', async () => {
-  await using fleet = await TestFleet.start([]);
+  await using fleet = await TestFleet.start([], withoutJournal);
   const { replica, send } = await followByHand(fleet);
   assert.equal((await send(1, 0, [frameOf(0, 1), frameOf(1, 1), frameOf(2, 1)])).durableEndOffset, 3n);
   await fleet.damage(1, '0 of 1');
@@ -105,7 +105,7 @@ async function followWithScrubber(fleet: TestFleet, disk = new FaultyDisk()) {
 }
 
 test('P20: corruption in an unread log is detected, and the replica is rebuilt from its leader', async () => {
-  await using fleet = await TestFleet.start([2, 3]);
+  await using fleet = await TestFleet.start([2, 3], withoutJournal);
   const { topicId, replicaOf } = await followWithScrubber(fleet);
   const { producer } = fleet.clients(2);
   const send = (text: string) => producer.produce({ topicPartition, records: [record(text)], acks: ACK_ALL });
@@ -121,7 +121,7 @@ test('P20: corruption in an unread log is detected, and the replica is rebuilt f
 });
 
 test('P20, P22: a corrupt log that cannot be moved aside on a full disk is not treated as intact', async () => {
-  await using fleet = await TestFleet.start([2, 3]);
+  await using fleet = await TestFleet.start([2, 3], withoutJournal);
   const disk = new FaultyDisk();
   const { topicId, replicaOf } = await followWithScrubber(fleet, disk);
   const { producer } = fleet.clients(2);
@@ -138,7 +138,7 @@ test('P20, P22: a corrupt log that cannot be moved aside on a full disk is not t
 });
 
 test('P20: corruption found by a timestamp lookup is reported, and another replica takes over', async () => {
-  await using fleet = await TestFleet.start([2]);
+  await using fleet = await TestFleet.start([2], withoutJournal);
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-bytes-per-second': 0 } });
   fleet.controller.createTopic('faulty', [1, 2]);
   await waitFor('it leads', () => fleet.broker(1).partitions.byName('faulty', 0)?.state.leader?.servable === true);
@@ -151,7 +151,7 @@ test('P20: corruption found by a timestamp lookup is reported, and another repli
 });
 
 test('P20: corruption found by a new group coordinator is reported, and another replica takes over', async () => {
-  await using fleet = await TestFleet.start([2]);
+  await using fleet = await TestFleet.start([2], withoutJournal);
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-bytes-per-second': 0 } });
   fleet.controller.createTopic('faulty', [2]);
   const { topicId } = fleet.controller.createTopic(groupsTopic, [2, 1], { config: { 'cleanup.policy': 'compact' } });
@@ -171,7 +171,7 @@ test('P20: corruption found by a new group coordinator is reported, and another 
 });
 
 test('P14: a corrupt log is not rebuilt while an earlier proposal may still add it to the ISR', async () => {
-  await using fleet = await TestFleet.start([2, 3]);
+  await using fleet = await TestFleet.start([2, 3], withoutJournal);
   const { topicId, replicaOf } = await followWithScrubber(fleet);
   const { producer } = fleet.clients(2);
   await producer.produce({ topicPartition, records: [record('precious')], acks: ACK_ALL });
@@ -195,7 +195,7 @@ test('P14: a corrupt log is not rebuilt while an earlier proposal may still add 
 });
 
 test('P20: a corrupt last copy is reported and keeps serving until another replica can take over', async () => {
-  await using fleet = await TestFleet.start([2]);
+  await using fleet = await TestFleet.start([2], withoutJournal);
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-round-ms': 1_000 } });
   const { topicId } = fleet.controller.createTopic('faulty', [1, 2], { config: { 'min.insync.replicas': '1' } });
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('faulty', 0);

@@ -9,7 +9,7 @@ import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.ts';
-import { TestFleet } from './testing/fleet.ts';
+import { TestFleet, withoutJournal } from './testing/fleet.ts';
 import { record, textsOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
@@ -32,7 +32,7 @@ test('P22: on a full disk, writes are refused and rolled back, reads continue, a
 
 for (const code of ['DISK_FULL', 'LIMIT_EXCEEDED'] as const) {
   test(`P22: a topic whose log could not be created (${code}) accepts writes once the fault ends`, async () => {
-    await using fleet = await TestFleet.start([]);
+    await using fleet = await TestFleet.start([], withoutJournal);
     const disk = new FaultyDisk();
     disk.fullFor = /checkpoint$/;
     disk.fullCode = code;
@@ -83,7 +83,7 @@ test('P5, P22: a write that a full disk rolls back after replication has an unkn
 });
 
 test('P22: a follower whose disk is full during a truncation refuses the message, and accepts it later', async () => {
-  await using fleet = await TestFleet.start([]);
+  await using fleet = await TestFleet.start([], withoutJournal);
   const disk = new FaultyDisk();
   const { replica, send } = await followByHand(fleet, disk);
   assert.equal((await send(1, 0, [frameOf(0, 1)])).durableEndOffset, 1n);
@@ -156,7 +156,7 @@ test('P22, P25: a leader that rolled back records that were read before they wer
  * full, but slow to report that.
  */
 async function ledOnFullDisk(others: readonly number[]) {
-  const fleet = await TestFleet.start(others);
+  const fleet = await TestFleet.start(others, withoutJournal);
   const disk = new FaultyDisk();
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   const { topicId } = fleet.controller.createTopic('faulty', [2, 1, ...others.filter((id) => id !== 2)]);

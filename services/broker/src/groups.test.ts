@@ -62,8 +62,10 @@ test('J16: a zombie coordinator neither accepts a commit nor returns a stale off
   await one.electUnnoticed();
   assert.equal(await one.committed(2), 5);
   await one.commit(2, 6);
-  await assert.rejects(one.committed(1), { code: 'NOT_AVAILABLE' });
-  await assert.rejects(one.commit(1, 7), { code: 'NOT_AVAILABLE' });
+  // Its metadata watch may reconnect meanwhile, and so learn of the election.
+  const refused = { code: /^(NOT_AVAILABLE|NOT_LEADER)$/ };
+  await assert.rejects(one.committed(1), refused);
+  await assert.rejects(one.commit(1, 7), refused);
   assert.equal(await one.committed(2), 6);
 });
 
@@ -201,5 +203,5 @@ test('members join and leave even if the resulting changes do not fit in one bat
   const members = [];
   for (let count = 0; count < 4; count++) members.push(await consumer.joinGroup({ groupId, topics }));
   for (const { memberId, memberEpoch } of members) await consumer.leaveGroup({ groupId, memberId, memberEpoch });
-  assert.deepEqual((await consumer.listGroups({})).groups, []);
+  assert.partialDeepStrictEqual((await consumer.listGroups({})).groups, [{ groupId, memberCount: 0 }]);
 });

@@ -9,7 +9,7 @@ import type { TopicId } from '@fleetmq/shared';
 import { nodeClock } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './testing/faulty-disk.ts';
-import { TestFleet } from './testing/fleet.ts';
+import { TestFleet, withoutJournal } from './testing/fleet.ts';
 import { record, textsOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER, ACK_MAJORITY } = AcknowledgmentLevel;
@@ -52,7 +52,7 @@ class Case {
 }
 
 test('J1: a leader whose followers are gone acknowledges nothing below min.insync.replicas', async () => {
-  await using fleet = await TestFleet.start([1, 2, 3]);
+  await using fleet = await TestFleet.start([1, 2, 3], withoutJournal);
   const one = new Case(fleet, [1, 2, 3]);
   await one.untilLed(1);
   assert.equal((await one.produce(1, 'a')).errorCode, ErrorCode.OK);
@@ -76,7 +76,7 @@ test('J1: a leader whose followers are gone acknowledges nothing below min.insyn
 });
 
 test('J6: one flipped bit in one of five logs loses nothing and leaves no gap', async () => {
-  await using fleet = await TestFleet.start([2, 3, 4, 5]);
+  await using fleet = await TestFleet.start([2, 3, 4, 5], withoutJournal);
   await fleet.startBroker(1, readsFromDisk);
   const one = new Case(fleet, [1, 2, 3, 4, 5]);
   await one.untilLed(1);
@@ -97,7 +97,7 @@ test('J6: one flipped bit in one of five logs loses nothing and leaves no gap', 
 });
 
 test('J9: a retry after the leader was lost is stored once', async () => {
-  await using fleet = await TestFleet.start([1, 2, 3]);
+  await using fleet = await TestFleet.start([1, 2, 3], withoutJournal);
   const one = new Case(fleet, [1, 2, 3]);
   await one.untilLed(1);
   const { producerId } = await fleet.clients(1).producer.initTransaction({});
@@ -119,7 +119,7 @@ test('J9: a retry after the leader was lost is stored once', async () => {
 });
 
 test('J9, P23: a retry is stored once even if the new leader started with a clock that is days ahead', async () => {
-  await using fleet = await TestFleet.start([1, 3]);
+  await using fleet = await TestFleet.start([1, 3], withoutJournal);
   const clock = { monotonicMs: nodeClock.monotonicMs, wallMs: () => nodeClock.wallMs() + 3 * 24 * 3_600_000 };
   await fleet.startBroker(2, {}, { clock });
   const one = new Case(fleet, [1, 2, 3]);
@@ -138,7 +138,7 @@ test('J9, P23: a retry is stored once even if the new leader started with a cloc
 });
 
 test('J18: a record above the high watermark is invisible on every read path, and is lost with its leader', async () => {
-  await using fleet = await TestFleet.start([1, 2, 3]);
+  await using fleet = await TestFleet.start([1, 2, 3], withoutJournal);
   const one = new Case(fleet, [1, 2, 3]);
   await one.untilLed(1);
   assert.equal((await one.produce(1, 'a')).errorCode, ErrorCode.OK);
@@ -177,7 +177,7 @@ test('J18: a record above the high watermark is invisible on every read path, an
 });
 
 test('J26: a leader that has not learned of its successor commits nothing more', async () => {
-  await using fleet = await TestFleet.start([1, 2, 3]);
+  await using fleet = await TestFleet.start([1, 2, 3], withoutJournal);
   const one = new Case(fleet, [1, 2, 3]);
   await one.untilLed(1);
   assert.equal((await one.produce(1, 'a')).errorCode, ErrorCode.OK);
@@ -196,7 +196,7 @@ test('J26: a leader that has not learned of its successor commits nothing more',
 });
 
 test('J27: a failed read is an error rather than a missing record, and causes no truncation', async () => {
-  await using fleet = await TestFleet.start([2, 3]);
+  await using fleet = await TestFleet.start([2, 3], withoutJournal);
   const disk = new FaultyDisk();
   await fleet.startBroker(1, readsFromDisk, { wrapDisk: disk.wrap });
   const one = new Case(fleet, [1, 2, 3]);

@@ -72,8 +72,6 @@ test('throwaway producers lock nobody out, and their retries are recognized afte
   fleet.controller.elect(topicId, 2);
   await untilLed(2);
   assert.deepEqual([await send(2, 1n), await send(2, 1n, 1), await send(2, 20_001n)], [0, 12_001, 12_002]);
-  fleet.controller.setLevel(20);
-  await waitFor('the limit of level 20', () => replicaOf(2).log.config.producerIdsBurstMax > 1_000_000);
 });
 
 test('the producer state of a log without a burst fits in one message together with the largest batches', () => {

@@ -22,6 +22,13 @@ export const controllerSchema = z.strictObject({
   }),
   data: z.strictObject({
     folder: z.string().min(1).default('./data/controller').describe('Data directory.'),
+    'confirm-migration': z
+      .boolean()
+      .default(false)
+      .describe(
+        "Allows the [migration of an old release's data](docs/operating/upgrades.md#the-migration) to activate " +
+          'ignored ACLs, and to delete removed records by a deadline. One start is enough.',
+      ),
   }),
   security: controllerSecuritySettings,
   listen: z.strictObject({ internal: listenAddress(7621, 'internal'), ops: listenAddress(7629, 'ops') }),

@@ -66,7 +66,7 @@ export interface ControllerPorts {
   /** See `NodePorts`. */
   readonly onStaleDirectory?: (error: DomainError) => void;
   /** See `NodePorts`. */
-  readonly onSecuredData?: (error: DomainError) => void;
+  readonly onNeedsConsent?: (error: DomainError) => void;
   /** Replaces the files of the data directory, for in-memory clusters. By default, real files are used. */
   readonly disk?: Disk;
   /** See `ServiceContext`. */

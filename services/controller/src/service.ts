@@ -23,7 +23,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
       isBrokerRunning,
       server,
       onStaleDirectory: (error) => fail(error.message, error, { needsOperator: true }),
-      onSecuredData: (error) => fail(error.message, error, { needsOperator: true }),
+      onNeedsConsent: (error) => fail(error.message, error, { needsOperator: true }),
       onFatal: (error) => fail('the Raft log or the state machine failed', error),
     });
   },

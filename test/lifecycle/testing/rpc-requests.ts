@@ -79,7 +79,7 @@ const load = { header: { format: 'ndjson', loadId: 'load', partition: 0 } };
 
 /**
  * The fields that differ from `commonFields`, by method or by `Service.Method`. A list has one request for each option
- * that needs a feature level.
+ * that takes another path.
  */
 function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts) {
   const report = { offset: 1e6, leaseRequestId: 1 };

@@ -17,6 +17,7 @@ export const topics = {
 };
 
 export const settings = {
+  controller: { 'data.confirm-migration': true },
   broker: {
     'groups.partitions': 1,
     'groups.offsets-retention-ms': Number.MAX_SAFE_INTEGER,
@@ -240,3 +241,9 @@ export const payments = ['committed', 'open'];
 
 /** The queue `answers` has forgotten one job of each of these keys. Only a header of their chunks in `answers-output` names that key. */
 export const chunkOwners = ['ann', 'bob'];
+
+export const expiringConfig = { 'cleanup.policy': 'compact,delete' };
+export const ignoredAcls = [
+  { principal: 'User:CN=billing,O=Example', operation: 'READ', resourceType: 'topic', resourceName: 'events' },
+  { principal: 'User:builder', operation: 'CREATE', resourceType: 'cluster' },
+];

@@ -13,11 +13,13 @@ const directory = dirname(import.meta.dirname);
 export function releases() {
   return globSync('*.json.gz', { cwd: directory })
     .sort()
-    .map((file) => ({
-      version: file.replace('.json.gz', ''),
-      ...JSON.parse(gunzipSync(readFileSync(join(directory, file))).toString()),
-    }));
+    .map((file) => ({ version: file.replace('.json.gz', ''), ...read(file) }));
 }
+
+/** Returns a cluster with a store that `write-levels.ts` has frozen. */
+export const frozenAtLevel = (level) => read(`levels/${level}.json.gz`);
+
+const read = (file) => JSON.parse(gunzipSync(readFileSync(join(directory, file))).toString());
 
 /** Returns the files of a data directory, as base64 by path. */
 export function pack(folder) {

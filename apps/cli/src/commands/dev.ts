@@ -34,6 +34,7 @@ interface DevOptions extends QuietOption {
   readonly logLevel?: string;
   readonly secure?: boolean;
   readonly 'security.confirmOpen'?: boolean;
+  readonly 'data.confirmMigration'?: boolean;
   readonly 'backup.url'?: string;
 }
 
@@ -50,6 +51,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
   const flags = options.logLevel === undefined ? [] : [`--log.level=${options.logLevel}`];
   const backup = options['backup.url'] === undefined ? [] : [`--backup.url=${options['backup.url']}`];
   const consent = options['security.confirmOpen'] ? ['--security.confirm-open=true'] : [];
+  if (options['data.confirmMigration']) consent.push('--data.confirm-migration=true');
   const running = new Set<ServiceProcess>();
   const killAll = (): void => {
     for (const member of running) member.signal('SIGKILL');

@@ -2,7 +2,6 @@
 import { type FeatureLevel, FeatureLevelSchema } from '@fleetmq/gen/controller/admin';
 import { type Pair, parsePositive } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions } from '../confirm.ts';
-import { say } from '../output/notices.ts';
 import { type Column, plainOf, printRows } from '../output/print.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
@@ -33,6 +32,5 @@ export async function upgradeCluster(
     admin.features.update({ levels, validateOnly: dryRun }),
   );
   await printRows(terminal, options.output, features, columns, (each) => plainOf(FeatureLevelSchema, each));
-  for (const { note } of features) if (note !== undefined) await say(terminal, options, note);
   await sayIfDryRun(terminal, options);
 }

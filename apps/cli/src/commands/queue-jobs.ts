@@ -194,7 +194,7 @@ export async function discardJobs(
     const changed = await admin.queues.discard(name, selection, { skipRunning: options.skipRunning });
     const rule = options.skipRunning
       ? 'only unfinished jobs that are not running are discarded with --skip-running'
-      : 'only unfinished jobs can be discarded, and running or unread ones only from feature level 17';
+      : 'only unfinished jobs can be discarded';
     await report(terminal, options, name, changed, { verb: 'discarded', rule });
   });
 }

@@ -1,6 +1,6 @@
 /** `fleetmq queue show` and `result`, which follow one job by its position or its ID. */
 import { type Client, JobError, type JobPosition, type QueueDescription } from '@fleetmq/client';
-import { type AnyJob, bytesToJson, formatJob, isFinished, jobAt, undecoded } from '@fleetmq/client/formats';
+import { type AnyJob, bytesToJson, formatJob, isFinished, undecoded } from '@fleetmq/client/formats';
 import { isDomainError } from '@fleetmq/shared';
 import { CommandError, describeFailure, exitCode, UsageError } from '../failure.ts';
 import { escapeBytes, shellWord } from '../output/escape.ts';
@@ -23,7 +23,7 @@ function wantedJob(position: JobPosition | undefined, { id }: JobOptions): JobPo
 
 /** Unless the queue keeps results, scripts can rely on a completed job being absent. */
 async function keptJobAt(client: Client, name: string, position: JobPosition): Promise<AnyJob | undefined> {
-  const job = await jobAt(client, name, position);
+  const job = await client.queue(name, undecoded).job(position);
   return job && isFinished(job) && job.dueAtMs === undefined ? undefined : job;
 }
 

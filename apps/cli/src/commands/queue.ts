@@ -131,14 +131,12 @@ function formatSetting(setting: SettingWithOption, value: unknown): string {
   return setting.kind === 'size' ? formatBytes(Number(value)) : String(value);
 }
 
-/** The settings have the names of their flags. Newer ones come last, so that a released row keeps its position. */
+/** The settings have the names of their flags. */
 function settingsTable({ settings }: QueueDescription): Block {
   const values: Readonly<Record<string, unknown>> = settings;
-  const rows = settingsWithOptions
-    .toSorted((left, right) => left.level - right.level)
-    .map(
-      (setting): Pair => [setting.option.flag.slice('--'.length), formatSetting(setting, values[setting.option.name])],
-    );
+  const rows = settingsWithOptions.map(
+    (setting): Pair => [setting.option.flag.slice('--'.length), formatSetting(setting, values[setting.option.name])],
+  );
   return table(rows, [
     { title: 'SETTING', value: ([name]) => name },
     { title: 'VALUE', value: ([, value]) => value },

@@ -120,10 +120,10 @@ export function addCluster(program: Command, terminal: Terminal): void {
     clusterCommand(cluster, 'upgrade', 'permanently enable the highest feature levels that every node supports'),
   )
     .option('--feature <name=level>', 'raise only this feature, to this level (repeatable)', repeatable(collectSetting))
-    .description('See [Feature levels](docs/reference/feature-levels.md).')
+    .description('See [Feature levels](docs/operating/upgrades.md#feature-levels).')
     .addHelpText(
       'after',
-      examples('fleetmq cluster upgrade --dry-run', 'fleetmq cluster upgrade --feature metadata.version=5'),
+      examples('fleetmq cluster upgrade --dry-run', 'fleetmq cluster upgrade --feature metadata.version=25'),
     )
     .action(features((m) => m.upgradeCluster));
 }

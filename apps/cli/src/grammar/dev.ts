@@ -21,6 +21,7 @@ export function addDev(program: Command, terminal: Terminal): void {
     .summary('run a multi-node cluster as local processes until Ctrl-C')
     .option('--secure', 'require TLS and logins, with a CA and an administrator that are kept in the data directory')
     .option('--security.confirm-open', 'turn logins off for a data directory that has run with --secure')
+    .option('--data.confirm-migration', "allow the effects that the migration of an old release's data has listed")
     .option('--controllers <count>', 'the number of controllers', checked(parsePositive), 3)
     .option('--brokers <count>', 'the number of brokers', checked(parsePositive), 3)
     .option('--data <directory>', 'where to keep data and logs', '.fleetmq')

@@ -4,7 +4,7 @@
  * Invariant: neither the commands, nor any first part of them, allow an operation that Kafka's ACLs did not. So deny rules come
  * first, an allow rule is left out if a deny rule that limits it is, and what only FleetMQ would imply is denied.
  */
-import { type AclOperation, type AclRule, isInternalTopic, supportedFeatures } from '@fleetmq/metadata';
+import { type AclOperation, type AclRule, isInternalTopic } from '@fleetmq/metadata';
 import { checkAcl, requireEffective } from '@fleetmq/security';
 import { isDomainError } from '@fleetmq/shared';
 import { escapeText, shellWord } from '../output/escape.ts';
@@ -98,7 +98,7 @@ function ruleOf(acl: SourceAcl): AclRule | string {
       resourceName: resourceType === 'cluster' ? '*' : resourceName,
       prefixed: patternType === 'prefixed',
     });
-    requireEffective(supportedFeatures, rule, false);
+    requireEffective(rule, false);
     return rule;
   } catch (error) {
     if (isDomainError(error)) return error.message;

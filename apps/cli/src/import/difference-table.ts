@@ -133,7 +133,7 @@ const topicRows: readonly Row[] = [
     differs: above(
       3_145_728,
       different(
-        'is at most 15728640, or 3145728 below metadata.version 24, and a record above 3.9 MiB needs a higher limits.message-bytes',
+        'is at most 15728640, and a record above 3.9 MiB needs a higher limits.message-bytes',
         "set the gateways' limits.message-bytes to 16 MiB; --skip-unstorable leaves out the records that are still too large",
       ),
     ),

@@ -90,7 +90,7 @@ async function open(
   const stored = await persist(context, () => confirmAll(running));
   const settingNotes = await persist(context, () => updateSettings(running, stored));
   const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
-  const plan = planGroups(idle.groups, { extents: idle.extents, existing, allowsLongIds: target.allowsLongIds });
+  const plan = planGroups(idle.groups, { extents: idle.extents, existing });
   await mapConcurrently(plan.groups, concurrentCalls, ({ groupId, offsets }) =>
     persist(context, () => target.setOffsets(groupId, offsets)),
   );

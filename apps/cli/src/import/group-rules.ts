@@ -15,12 +15,11 @@ export interface GroupFacts {
   /** The groups that FleetMQ has. */
   readonly existing: ReadonlySet<string>;
   /** Whether FleetMQ stores IDs of over 249 characters. */
-  readonly allowsLongIds: boolean;
 }
 
 const metadataMax = 4_096;
 
-export function planGroups(all: readonly SourceGroup[], { extents, existing, allowsLongIds }: GroupFacts): GroupPlan {
+export function planGroups(all: readonly SourceGroup[], { extents, existing }: GroupFacts): GroupPlan {
   const findings: [what: string, subject: string][] = [];
   const offsetFor = (groupId: string, offset: GroupOffset): GroupOffset[] => {
     const partition = formatTopicPartition(offset.topic, offset.partition);
@@ -37,7 +36,7 @@ export function planGroups(all: readonly SourceGroup[], { extents, existing, all
   };
   const groups = all.flatMap(({ groupId, hasMembers, offsets, isUnstable }) => {
     if (offsets.length === 0 && !isUnstable) return [];
-    const fault = coordinatedIdFault(groupId, allowsLongIds);
+    const fault = coordinatedIdFault(groupId);
     if (fault !== undefined) {
       findings.push(['groups with invalid IDs are left out', `${JSON.stringify(groupId)} (${fault})`]);
       return [];

@@ -100,9 +100,7 @@ async function selectTopics(context: ImportContext): Promise<LateTopics> {
       return 'no import has finished for these topics, which need one of their own with --topic';
     if (stored.sourceId !== sourceId)
       return 'these topics were copied from another cluster, or have been recreated in Kafka';
-    return stored.hasEnds
-      ? ''
-      : 'topics that were imported by release 0.6.0 or below feature level 22 cannot be compared';
+    return stored.hasEnds ? '' : 'topics that were imported below feature level 22 cannot be compared';
   };
   const byObstacle = Map.groupBy(selected, obstacleOf);
   const topics = (byObstacle.get('') ?? []).map((source) => ({

@@ -208,12 +208,13 @@ test('progress does not claim to have caught up before it knows where Kafka ends
     assert.doesNotMatch(progressOf(partitions).text, /behind/);
 });
 
-test('a group with a long ID is imported only if the cluster can store it', () => {
+test('a group with a long ID is imported unless it exceeds the limit', () => {
   const offsets = [{ topic: 't', partition: 0, offset: 1, metadata: '' }];
   const groups = [249, 250, 1_025].map((length) => ({ groupId: 'g'.repeat(length), offsets }));
   const extents = new Map([['t-0', { startOffset: 0, endOffset: 9 }]]);
-  const importedLengths = (allowsLongIds) =>
-    planGroups(groups, { extents, existing: new Set(), allowsLongIds }).groups.map(({ groupId }) => groupId.length);
-  assert.deepEqual(importedLengths(false), [249]);
-  assert.deepEqual(importedLengths(true), [249, 250]);
+  const imported = planGroups(groups, { extents, existing: new Set() }).groups;
+  assert.deepEqual(
+    imported.map(({ groupId }) => groupId.length),
+    [249, 250],
+  );
 });

@@ -8,8 +8,7 @@ import assert from 'node:assert/strict';
 import {
   isTopicSettingName,
   kafkaSettings,
-  normalizeTopicConfigFor,
-  supportedFeatures,
+  normalizeTopicConfig,
   type TopicSetting,
   topicSettings,
 } from '@fleetmq/metadata';
@@ -188,12 +187,7 @@ function normalValue(name: string, value: string): string | undefined {
   // Kafka allows a policy to be listed twice.
   const distinct = name === 'cleanup.policy' ? [...new Set(value.split(/\s*,\s*/))].join() : value;
   try {
-    // The controllers lower max.message.bytes if their level requires it.
-    return normalizeTopicConfigFor(
-      new Map([[name, distinct]]),
-      { config: new Map() },
-      { features: supportedFeatures },
-    ).get(name);
+    return normalizeTopicConfig(new Map([[name, distinct]])).get(name);
   } catch (error) {
     if (isDomainError(error)) return undefined;
     throw error;

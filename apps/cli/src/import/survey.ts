@@ -41,7 +41,7 @@ export async function surveyImport(
 
   const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
   const inKafka = await groupReader.read(new Set(plan.topics.map(({ name }) => name)));
-  const facts = { extents, existing, allowsLongIds: target.allowsLongIds };
+  const facts = { extents, existing };
   const { groups, notes: groupNotes } = planGroups(inKafka, facts);
   notes.push(...groupNotes);
 

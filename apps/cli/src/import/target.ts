@@ -40,11 +40,6 @@ export class ImportTarget {
     this.bounds = { signal };
   }
 
-  /** Long group IDs need the same feature level as large records. */
-  get allowsLongIds(): boolean {
-    return this.largeRecordBytes > 0;
-  }
-
   /** Returns the topics of all unfinished imports. */
   async closedTopics(): Promise<ImportTopic[]> {
     return (await this.#list(false)).topics;

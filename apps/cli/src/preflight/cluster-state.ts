@@ -3,7 +3,7 @@
  * controller's certificate, so it depends on neither the gateways nor a password that may have been changed.
  */
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
-import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
+import { hasLevel, type MetadataImage, servedLevel, type TopicImage } from '@fleetmq/metadata';
 import { authorityOf, type ControllerAddress, ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import { type ClientTls, createRpcPool } from '@fleetmq/rpc';
 import { apiVersion, DomainError } from '@fleetmq/shared';
@@ -37,6 +37,7 @@ export async function readClusterState(access: ControllerAccess): Promise<Cluste
 
 function stateOf(controllers: readonly ControllerStatus[], image: MetadataImage): ClusterState {
   return {
+    needsMigration: !hasLevel(image.cluster.features, servedLevel),
     controllers: controllers.map(({ controllerId, active }) => ({ id: controllerId, isRunning: active })),
     brokers: image.brokers().map(({ brokerId, state }) => ({
       id: brokerId,

@@ -23,6 +23,11 @@ function clusterOf({ replicas = [4, 4, 4, 4, 4], voters = [1, 2, 3], down = [0] 
 const objections = (change: Partial<Scaling>, cluster = clusterOf()) =>
   objectionsTo({ ...unchanged, ...change }, cluster);
 
+test('a cluster below the served feature level must be upgraded first', () => {
+  const [{ commands }] = objections({}, { ...clusterOf(), needsMigration: true });
+  assert.deepEqual(commands, ['fleetmq cluster upgrade']);
+});
+
 describe('changes that are allowed', () => {
   const cases: readonly [string, Partial<Scaling>, ClusterState][] = [
     ['no change', {}, clusterOf()],

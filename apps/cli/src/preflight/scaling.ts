@@ -7,6 +7,8 @@ import { shellWord } from '../output/escape.ts';
 import { countOf, listOf } from '../output/words.ts';
 
 export interface ClusterState {
+  /** Whether its feature level is too low for this release's nodes to serve. */
+  readonly needsMigration?: boolean;
   /** The voters and learners. */
   readonly controllers: readonly NodeState[];
   readonly brokers: readonly BrokerState[];
@@ -51,11 +53,20 @@ export interface Objection {
 
 export function objectionsTo(scaling: Scaling, cluster: ClusterState): Objection[] {
   const objections = [
+    toLevel(cluster),
     toNewControllers(scaling, cluster),
     toDepartingControllers(scaling, cluster),
     toDepartingBrokers(scaling, cluster),
   ];
   return objections.filter((objection) => objection !== undefined);
+}
+
+function toLevel({ needsMigration }: ClusterState): Objection | undefined {
+  if (!needsMigration) return undefined;
+  return {
+    reasons: ["The cluster's feature level is too low for this release."],
+    commands: ['fleetmq cluster upgrade'],
+  };
 }
 
 /** Takes the IDs of the departing nodes that may be running. Stopping one that is already down cannot do more harm. */

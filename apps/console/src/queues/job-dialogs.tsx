@@ -1,5 +1,5 @@
 /** The dialogs that add a job and find one. */
-import { type AnyJob, formatJob, jobAt, undecoded } from '@fleetmq/client/formats';
+import { type AnyJob, formatJob, undecoded } from '@fleetmq/client/formats';
 import type { Client, JobPosition } from '@fleetmq/client/web';
 import { useClient } from '../state/client.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
@@ -39,7 +39,7 @@ function findJob(client: Client, name: string, values: FormValues): Promise<AnyJ
       .then((job) => job && { ...job, id: text });
   const position = positionIn(text);
   if (position === undefined) throw new Error('A position is PARTITION:OFFSET, or OFFSET for partition 0.');
-  return jobAt(client, name, position);
+  return client.queue(name, undecoded).job(position);
 }
 
 export function FindJobDialog({ name, onFound, onClose }: Closable & { name: string; onFound: (job: AnyJob) => void }) {

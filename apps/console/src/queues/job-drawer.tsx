@@ -1,5 +1,5 @@
 /** One job in full. Its contents, error and worker ID are only ever rendered as text nodes. */
-import { type AnyJob, escapeLines, escapeText, formatJob, isFinished, jobAt } from '@fleetmq/client/formats';
+import { type AnyJob, escapeLines, escapeText, formatJob, isFinished, undecoded } from '@fleetmq/client/formats';
 import type { JobPosition } from '@fleetmq/client/web';
 import { useRef } from 'preact/hooks';
 import { formatCount, formatTime, plural } from '../format.ts';
@@ -26,7 +26,7 @@ interface DrawerProps extends Closable {
 export function JobDrawer({ name, position, listed, onClose }: DrawerProps) {
   const resource = useResource(
     formatJob(position),
-    async (client, signal) => (await jobAt(client, name, position, { signal })) ?? null,
+    async (client, signal) => (await client.queue(name, undecoded).job(position, { signal })) ?? null,
   );
   const current = resource.value;
   // A finished job has lost its ID and contents, so those of the last unfinished one stay on screen.

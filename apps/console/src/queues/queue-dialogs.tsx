@@ -183,9 +183,7 @@ export function ChangeJobsDialog({ name, action, jobs, onDone, onClose }: Change
   const what = 'dead' in jobs ? 'all dead jobs' : `job ${formatJob(jobs)}`;
   const change = async () => {
     const { count, skipped } = await admin.queues[action](name, 'dead' in jobs ? 'dead' : [jobs]);
-    const reason = isRetry
-      ? 'is no longer dead or delayed, or a newer job has replaced it'
-      : 'has finished, or is running on a cluster below feature level 17';
+    const reason = isRetry ? 'is no longer dead or delayed, or a newer job has replaced it' : 'has finished';
     if (!('dead' in jobs) && skipped.length > 0) throw new Error(`Nothing was changed, because ${what} ${reason}.`);
     onDone?.();
     return `${isRetry ? 'Retried' : 'Discarded'} ${plural(count, 'job')}.`;

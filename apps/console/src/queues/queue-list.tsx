@@ -1,7 +1,6 @@
 import { queueStateOf } from '@fleetmq/client/formats';
 import type { QueueDescription, QueueListing } from '@fleetmq/client/web';
 import { formatCount, formatDuration, formatRate, plural } from '../format.ts';
-import { hasCode, messageOf } from '../state/errors.ts';
 import { useIsAllowed } from '../state/permissions.ts';
 import { useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
@@ -54,17 +53,6 @@ export function QueueList() {
   const [dialog, open] = useDialog();
   const seesAll = useIsAllowed(['DESCRIBE', 'topic', '*']);
   const matches = useSearch();
-  if (hasCode(queues.error, 'UNSUPPORTED_VERSION')) {
-    return (
-      <Page title="Queues">
-        <Card>
-          <Empty title="This cluster does not support queues yet">
-            <p class="message">{messageOf(queues.error)}</p>
-          </Empty>
-        </Card>
-      </Page>
-    );
-  }
   const none =
     seesAll === false ? (
       <NoneVisible things="queues" resource="their topics" />

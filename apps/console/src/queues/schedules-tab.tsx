@@ -5,7 +5,6 @@ import { useState } from 'preact/hooks';
 import { formatTime } from '../format.ts';
 import { Content, Headers, ShortContent } from '../records/record-drawer.tsx';
 import { useClient } from '../state/client.ts';
-import { hasCode, messageOf } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
 import { type Closable, Dialog, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Checkbox, Field, type FormValues, Select } from '../ui/form.tsx';
@@ -36,15 +35,6 @@ export function SchedulesTab({ name }: { name: string }) {
   const schedules = useResource(name, (client, signal) => client.queue(name, undecoded).schedules({ signal }));
   const [selectedId, select] = useState<string | undefined>(undefined);
   const [dialog, open] = useDialog();
-  if (hasCode(schedules.error, 'UNSUPPORTED_VERSION')) {
-    return (
-      <Card>
-        <Empty title="This cluster does not support schedules yet">
-          <p class="message">{messageOf(schedules.error)}</p>
-        </Empty>
-      </Card>
-    );
-  }
   const selected = schedules.value?.find(({ id }) => id === selectedId);
   const opener: Column<Schedule> = {
     title: 'Schedule',

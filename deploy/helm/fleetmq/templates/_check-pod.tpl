@@ -75,11 +75,10 @@ spec:
         {{- if $isSecured }}
         - --certs=/secrets/tls
         {{- end }}
-      # The ConfigMaps still have the current `replicas`. Up to 0.8.0, a role's had the first name.
+      # The ConfigMaps still have the current `replicas`.
       envFrom:
         {{- range $role := list "controller" "broker" }}
         {{- $owner := dict "root" $ "role" $role }}
-        - { prefix: {{ $role }}_, configMapRef: { name: {{ include "fleetmq.name" $owner }}, optional: true } }
         - { prefix: {{ $role }}_, configMapRef: { name: {{ include "fleetmq.currentName" $owner }}, optional: true } }
         {{- end }}
       env: {{ include "fleetmq.checkedEnv" . }}

@@ -55,8 +55,7 @@ is "fleetmq.membership".
 {{- end }}
 
 {{/*
-The configuration file of the last revision that reached every pod of a StatefulSet, or nothing if `lookup` cannot find it. The
-chart of 0.8.0 or earlier kept it in a ConfigMap with the role's name.
+The configuration file of the last revision that reached every pod of a StatefulSet, or nothing if `lookup` cannot find it.
 */}}
 {{- define "fleetmq.previousConfig" -}}
 {{- $namespace := .root.Release.Namespace }}
@@ -64,8 +63,7 @@ chart of 0.8.0 or earlier kept it in a ConfigMap with the role's name.
 {{- $isRolledOut := eq (dig "status" "currentRevision" "" $running) (dig "status" "updateRevision" "" $running) }}
 {{- $own := ternary (dig "spec" "template" "metadata" "annotations" "fleetmq/config" "" $running) "" $isRolledOut }}
 {{- $kept := dig "data" "previous.yaml" "" (lookup "v1" "ConfigMap" $namespace (include "fleetmq.currentName" .)) }}
-{{- $legacy := dig "data" (printf "%s.yaml" .role) "" (lookup "v1" "ConfigMap" $namespace (include "fleetmq.name" .)) }}
-{{- if $running }}{{ $own | default $kept | default $legacy }}{{ end }}
+{{- if $running }}{{ $own | default $kept }}{{ end }}
 {{- end }}
 
 {{/* The controllers' addresses, separated by commas, in the form that the role expects. */}}

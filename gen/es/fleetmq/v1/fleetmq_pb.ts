@@ -126,7 +126,7 @@ export type Message = Message$1<"fleetmq.v1.Message"> & {
   jobId: string;
 
   /**
-   * Only for a queue: how long the job waits before it runs. At most 366 days, or 30 below metadata.version 20.
+   * Only for a queue: how long the job waits before it runs. At most 366 days.
    *
    * @generated from field: google.protobuf.Duration delay = 8;
    */
@@ -141,7 +141,7 @@ export type Message = Message$1<"fleetmq.v1.Message"> & {
 
   /**
    * Only for a job with a key: the time that `delay` was computed for, by your clock. Jobs of one key for the same time then keep
-   * their order even after a slow request. It never makes a job due earlier, and is ignored below metadata.version 22.
+   * their order even after a slow request. It never makes a job due earlier.
    *
    * @generated from field: google.protobuf.Timestamp intended_time = 10;
    */
@@ -253,9 +253,8 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   topic: string;
 
   /**
-   * The consumer group, of at most 1,024 bytes, or 249 characters below metadata.version 24. Its members share the
-   * partitions, and it remembers their progress. Without a group, the caller reads all partitions, and the cursor is
-   * only its position.
+   * The consumer group, of at most 1,024 bytes. Its members share the partitions, and it remembers their progress.
+   * Without a group, the caller reads all partitions, and the cursor is only its position.
    *
    * @generated from field: string group = 2;
    */
@@ -336,9 +335,9 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   /**
    * Keeps the cursor's messages for another processing_timeout, without committing them. It returns at once, with no
    * messages and the same cursor. Fails with FAILED_PRECONDITION if the member has already lost them. Needs a group, a
-   * cursor and metadata.version 21. The member keeps all its partitions until it commits, even if others have joined. A
-   * new member may therefore be idle until then. For slow messages, keep the timeout short, and send extend from
-   * another thread each time a third of the timeout has passed.
+   * cursor. The member keeps all its partitions until it commits, even if others have joined. A new member may
+   * therefore be idle until then. For slow messages, keep the timeout short, and send extend from another thread each
+   * time a third of the timeout has passed.
    *
    * @generated from field: bool extend = 12;
    */
@@ -629,7 +628,7 @@ export type FailedJob = Message$1<"fleetmq.v1.FailedJob"> & {
   error: string;
 
   /**
-   * Replaces the backoff. At most 366 days, or 30 below metadata.version 20.
+   * Replaces the backoff. At most 366 days.
    *
    * @generated from field: google.protobuf.Duration delay = 3;
    */
@@ -685,7 +684,7 @@ export type PostponedJob = Message$1<"fleetmq.v1.PostponedJob"> & {
   reason: string;
 
   /**
-   * No job of the queue starts until this one is due, as after a provider's rate limit. It needs metadata.version 21.
+   * No job of the queue starts until this one is due, as after a provider's rate limit.
    *
    * @generated from field: bool hold_queue = 4;
    */
@@ -756,7 +755,7 @@ export type JobProgress = Message$1<"fleetmq.v1.JobProgress"> & {
 
   /**
    * Unless it is empty, it replaces the job's value in all later attempts, which can then skip finished steps. Send it once.
-   * It may have 512 KiB, and needs metadata.version 21.
+   * It may have 512 KiB.
    *
    * @generated from field: string new_text = 3;
    */
@@ -1066,9 +1065,9 @@ export type KeyGrant = Message$1<"fleetmq.v1.KeyGrant"> & {
 
   /**
    * A table whose row SUBJECT/KEY grants KEY for as long as it exists. The subject must not contain "/", and the token
-   * must not be able to write that table. It needs metadata.version 21. The token's creator needs READ on the table.
-   * The token is tied to the table as it was when the token was created. If that table was missing, or is deleted or
-   * recreated, the token gets nothing from it.
+   * must not be able to write that table. The token's creator needs READ on the table. The token is tied to the table
+   * as it was when the token was created. If that table was missing, or is deleted or recreated, the token gets nothing
+   * from it.
    *
    * @generated from field: string keys_from = 5;
    */
@@ -2188,7 +2187,7 @@ export const MessageService: GenService<{
   },
   /**
    * Returns a topic's next messages. Call it, handle the messages, and call it again with the cursor. It reads only
-   * committed transactions. A group needs metadata.version 20.
+   * committed transactions.
    *
    * In a group, each loop is one member. Give its first call a random member_id, so that a retry adds no second member.
    * Members share the partitions, also with the consumers of FleetMQ's client. A partition moves only between calls, so
@@ -2219,7 +2218,7 @@ export const MessageService: GenService<{
   },
   /**
    * Creates a token for an end user's browser or app. It allows only what both its grants and the caller's ACLs allow.
-   * The caller needs CREATE on its own token resource, and the cluster must be secured and at metadata.version 20.
+   * The caller needs CREATE on its own token resource, and the cluster must be secured.
    *
    * @generated from rpc fleetmq.v1.MessageService.CreateToken
    */
@@ -2230,9 +2229,9 @@ export const MessageService: GenService<{
   },
   /**
    * Ends the tokens that the calling user has created for a subject so far, at every gateway within 2 s. It needs the
-   * permission of CreateToken, and metadata.version 21. The open streams of those tokens end too. Later tokens work. A
-   * user can revoke 500,000 subjects in 8 days. A gateway that is cut off from the controllers learns of a revocation
-   * only when it reaches them again, but stops serving keys_from grants within 10 s.
+   * permission of CreateToken. The open streams of those tokens end too. Later tokens work. A user can revoke 500,000
+   * subjects in 8 days. A gateway that is cut off from the controllers learns of a revocation only when it reaches them
+   * again, but stops serving keys_from grants within 10 s.
    *
    * @generated from rpc fleetmq.v1.MessageService.RevokeTokens
    */

@@ -95,8 +95,6 @@ export class Acls {
    *
    * @throws INVALID_REQUEST for a rule that could never match, such as one for `alice` instead of `User:alice`, or for a name that ends in a space.
    * @throws LAST_ADMINISTRATOR if it would deny the last administrator.
-   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6, below 16 for `partitions`, or below 20
-   * for a certificate's whole subject, CREATE on the cluster, DESCRIBE_CONFIGS, ALTER_CONFIGS or IDEMPOTENT_WRITE.
    * @example
    * await client.admin.acls.create([
    *   { principal: 'User:billing', operation: 'READ', resourceType: 'topic', resourceName: 'orders' },

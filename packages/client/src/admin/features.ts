@@ -17,7 +17,7 @@ export interface UpdateFeaturesOptions extends CallBounds {
 /**
  * `admin.features`, which lists and raises the cluster's feature levels, such as `metadata.version`.
  *
- * @see docs/reference/feature-levels.md
+ * @see docs/operating/upgrades.md#feature-levels
  */
 export class Features {
   readonly #calls: AdminCalls;

@@ -297,19 +297,9 @@ export class Queues {
     const request = { start: toWirePosition(position), limit: 1 };
     const [first] = (await this.#callsTo(name)('listJobs', request, this.#calls.bounds(bounds))).jobs.map(jobOf);
     if (first?.partition === position.partition && first.offset === position.offset) return first;
-    try {
-      const { job } = await this.#callsTo(name)(
-        'getJob',
-        { job: toWirePosition(position) },
-        this.#calls.bounds(bounds),
-      );
-      const isOwn = job?.partition === position.partition && Number(job.offset) === position.offset;
-      return isOwn && !(job.state in finishedStates) ? jobOf(job) : undefined;
-    } catch (error) {
-      // Below metadata.version 17, a queue cannot look into its backlog.
-      if (hasCode(error, 'UNSUPPORTED_VERSION')) return undefined;
-      throw error;
-    }
+    const { job } = await this.#callsTo(name)('getJob', { job: toWirePosition(position) }, this.#calls.bounds(bounds));
+    const isOwn = job?.partition === position.partition && Number(job.offset) === position.offset;
+    return isOwn && !(job.state in finishedStates) ? jobOf(job) : undefined;
   }
 
   /**

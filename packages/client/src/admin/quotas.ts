@@ -54,7 +54,6 @@ export class Quotas {
    * `alterClientQuotas`.
    *
    * @throws INVALID_REQUEST for a quota without any limit.
-   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6.
    * @example
    * await client.admin.quotas.set({ user: 'billing', produceBytesPerSecond: 10_000_000 });
    */

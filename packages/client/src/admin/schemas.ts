@@ -115,7 +115,6 @@ export class Schemas {
    *
    * @throws SCHEMA_INCOMPATIBLE if it breaks an earlier version and `force` is not set.
    * @throws INVALID_REQUEST if it is not a usable schema; LIMIT_EXCEEDED if it is too large; TOPIC_NOT_FOUND.
-   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 12, or 17 for draft-04 and draft-06.
    * @example
    * await client.admin.schemas.set('orders', { protobuf: await readFile('shop.binpb'), message: 'shop.Order' });
    */

@@ -18,7 +18,7 @@ export interface ServerInvitation {
 
 /** An invitation that has not expired or been revoked. */
 export interface InvitationStatus extends Omit<ServerInvitation, 'invitation'> {
-  /** The principal that has created it. Empty in open mode, and if it was created below `metadata.version` 23. */
+  /** The principal that has created it. Empty in open mode, and if an old release has created it. */
   readonly creator: string;
   /** The server that has used it, or 0. */
   readonly serverId: number;
@@ -82,7 +82,6 @@ export class Servers {
    * Creates an invitation for one machine. It is valid for `lifetimeMs`: by default an hour, and at most 7 days.
    *
    * @throws INVALID_REQUEST unless the server has `cluster.address`.
-   * @throws UNSUPPORTED_VERSION below `metadata.version` 22.
    */
   async invite(options: CallBounds & { readonly lifetimeMs?: number } = {}): Promise<ServerInvitation> {
     const { lifetimeMs = 0, ...bounds } = checkCall('servers.invite()', options, {

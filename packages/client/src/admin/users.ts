@@ -20,7 +20,7 @@ export interface SetUserOptions extends CallBounds {
   readonly iterations?: number | undefined;
   /**
    * Keeps accepting an existing user's previous password and its tokens for this long, up to 30 days, so that clients can
-   * switch without an outage. The user's `iterations` stay as they are. Needs `metadata.version` 21. Default: 0.
+   * switch without an outage. The user's `iterations` stay as they are. Default: 0.
    */
   readonly keepPreviousMs?: number | undefined;
 }
@@ -61,7 +61,6 @@ export class Users {
    * `alterUserScramCredentials`.
    *
    * @throws INVALID_REQUEST for an empty password, a name that begins with `User:`, `CN=` or `oidc:`, or a new one with a space at either end.
-   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6.
    * @example
    * await client.admin.users.set('billing', process.env.BILLING_PASSWORD);
    */

@@ -4,7 +4,7 @@ import { type CheckSettings, checkOptions, is, type Rules } from '../options/che
 
 /**
  * Allowing READ, WRITE, ALTER or DELETE also allows DESCRIBE. DESCRIBE_CONFIGS and ALTER_CONFIGS are the parts of DESCRIBE and
- * ALTER that concern settings. They and IDEMPOTENT_WRITE need `metadata.version` 20.
+ * ALTER that concern settings.
  */
 export type Operation =
   | 'READ'

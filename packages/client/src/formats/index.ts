@@ -16,7 +16,6 @@ export {
 export { backupHealthOf, describeTopicBackup } from './backup.ts';
 export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';
 export { type CurrentValues, readCurrentValues } from './current-values.ts';
-export { jobAt } from './job-at.ts';
 export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
 export {

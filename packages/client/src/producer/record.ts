@@ -21,7 +21,7 @@ export type HeaderInput =
 export interface SendOptions<Key = Plain> {
   /** Records with equal keys go to the same partition, in order. Default: no key. */
   readonly key?: Key | null | undefined;
-  /** At most 100,000, or 1,000 for a job, an end user and below metadata.version 24. A list keeps its order and may repeat a name. */
+  /** At most 100,000, or 1,000 for a job or an end user. A list keeps its order and may repeat a name. */
   readonly headers?: HeaderInput | undefined;
   /** Overrides the key and the producer's `partitioner`. */
   readonly partition?: number | undefined;

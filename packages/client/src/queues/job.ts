@@ -83,7 +83,7 @@ export interface RunningJob<Key = string, Value = Uint8Array, Chunk = string | U
    * ended.
    *
    * @throws LeaseLostError or CANCELLED if the worker no longer holds the job. The value may still have been stored.
-   * @throws RECORD_TOO_LARGE above 512 KiB, and UNSUPPORTED_VERSION below metadata.version 21.
+   * @throws RECORD_TOO_LARGE above 512 KiB.
    * @example
    * await job.updateValue({ ...job.value, step: 'uploaded' });
    */
@@ -128,7 +128,7 @@ export interface JobDelay {
   /** The delay in milliseconds, at most 366 days. For a new job, it counts from when the broker appends the job. */
   readonly delayMs?: number | undefined;
   /**
-   * A time at most 366 days ahead. It is a new job's due time, also if it has passed. For a retry, and below `metadata.version` 21,
+   * A time at most 366 days ahead. It is a new job's due time, also if it has passed. For a retry,
    * the client's clock turns it into a delay.
    *
    * A time in the past moves a job forward once the coordinator has read it. If the job must still wait for an earlier

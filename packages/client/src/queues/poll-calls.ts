@@ -36,10 +36,6 @@ export interface LeasedJob extends JobPlace {
   readonly addedAtMs: number;
   readonly error: string;
   readonly keepsResult: boolean;
-  /** Whether a retry can be delayed by more than 30 days. */
-  readonly hasLongDelays: boolean;
-  /** Whether its value can be updated, and it can hold the queue. */
-  readonly hasUpdates: boolean;
 }
 
 export interface PollCallsOptions extends LongPollDeps {
@@ -242,8 +238,7 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
 }
 
 function polledOf(response: PollJobsResponse, queue: string): Decoded {
-  const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, hasLongDelays, heartbeatInterval } =
-    response;
+  const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, heartbeatInterval } = response;
   return {
     jobs: jobs.map(({ partition, offset, record, attempt, expiredLeases, addTime, error }) => ({
       queue,
@@ -259,8 +254,6 @@ function polledOf(response: PollJobsResponse, queue: string): Decoded {
       addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
       error,
       keepsResult: keepsResults,
-      hasLongDelays,
-      hasUpdates: response.hasJobUpdates,
     })),
     leaseMs: lease === undefined ? 0 : durationMs(lease),
     heartbeatMs: heartbeatInterval && durationMs(heartbeatInterval),

@@ -378,7 +378,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     const runHeaders = runHeadersOf(options, options.ifPending, maxWaitMs);
     headers.push(...runHeaders);
     const isPlain = runHeaders.length === 0 && delayMs <= jobDelayMaxMs && !checkDuplicate;
-    const serdes = isPlain ? this.#serdes : { ...this.#serdes, check: checkFor(options, maxWaitMs) };
+    const serdes = isPlain ? this.#serdes : { ...this.#serdes, check: checkFor(options) };
     const record = { topic: this.name, key: options.key, value, headers, [jobSerdes]: serdes };
     return record as JobRecord;
   }

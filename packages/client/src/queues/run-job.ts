@@ -7,7 +7,6 @@ import {
   jobAttemptsHeader,
   jobBackoffHeader,
   jobDelayHeader,
-  jobDelayMaxMs,
   jobIdHeader,
   jobIfPendingHeader,
   jobMaxWaitHeader,
@@ -32,7 +31,6 @@ import { delayOf, type Job, PostponeError, RetryLaterError, type RunningJob } fr
 import type { QueueSerdes } from './job-status.ts';
 import type { JobWriter, RunWrites } from './job-writes.ts';
 import type { LeasedJob } from './poll-calls.ts';
-import { needsJobUpdates } from './run-options.ts';
 import type { Outcome, WorkerPorts } from './worker-loop.ts';
 
 /** What a worker is to do. */
@@ -128,21 +126,13 @@ export function jobRunner(
     if (events.hasListeners('active')) events.emit('active', job).catch(onError);
     const timeout = timeoutMs === undefined ? undefined : startTimeout(timeoutMs, timers, abort);
     const fail = (thrown: unknown): Outcome => {
-      const failure = failureOf(thrown, clock.wallMs(), leased.hasLongDelays, (text) => warn(leased, text));
-      const isHoldRefused = failure.holdsQueue === true && !leased.hasUpdates;
-      if (isHoldRefused)
-        onError(
-          needsJobUpdates(
-            `job ${leased.partition}:${leased.offset} of queue ${queue} is postponed, but other jobs continue: holdQueue`,
-          ),
-        );
+      const failure = failureOf(thrown, clock.wallMs(), (text) => warn(leased, text));
       const onConfirmed = (isDead: boolean): void => {
         if (failure.outcome !== 'postponed') events.emit('failed', job, thrown).catch(onError);
         if (isDead) events.emit('dead', job, thrown).catch(onError);
       };
       return {
         ...failure,
-        ...(isHoldRefused && { holdsQueue: false }),
         jitter: jitter && jitter * random.next(),
         countsIfAborted: timeout?.hasExpired === true || writeError !== undefined,
         onConfirmed,
@@ -256,7 +246,7 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
   readonly #updateProgress: RunningJob['updateProgress'];
   readonly #serde: Serde<unknown>;
   /** Undefined if the cluster cannot store a value. */
-  readonly #store: Store | undefined;
+  readonly #store: Store;
   readonly #write: RunWrites['write'];
 
   constructor(
@@ -282,7 +272,7 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
     this.#abort = abort;
     this.#updateProgress = updateProgress;
     this.#serde = serdes.value;
-    this.#store = job.hasUpdates ? store : undefined;
+    this.#store = store;
     this.#write = write;
   }
 
@@ -293,7 +283,6 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
 
   get updateValue(): (value: unknown) => Promise<void> {
     return async (value) => {
-      if (this.#store === undefined) throw needsJobUpdates('updateValue()');
       const { bytes, decoded } = encodeUpdate(this.#serde, value);
       await this.#store(bytes);
       this.value = decoded;
@@ -333,11 +322,10 @@ function decode(serde: Serde<unknown>, bytes: Uint8Array, field: string): unknow
   }
 }
 
-function failureOf(thrown: unknown, nowMs: number, hasLongDelays: boolean, warn: (text: string) => void): Outcome {
+function failureOf(thrown: unknown, nowMs: number, warn: (text: string) => void): Outcome {
   try {
     const error = describeThrown(thrown) || 'the handler threw an empty string';
-    const retryAfterMs =
-      thrown instanceof RetryLaterError ? retryDelayOf(thrown, nowMs, hasLongDelays, warn) : undefined;
+    const retryAfterMs = thrown instanceof RetryLaterError ? retryDelayOf(thrown, nowMs, warn) : undefined;
     if (thrown instanceof PostponeError)
       return { outcome: 'postponed', error, retryAfterMs, holdsQueue: thrown.holdQueue === true };
     return {
@@ -353,16 +341,10 @@ function failureOf(thrown: unknown, nowMs: number, hasLongDelays: boolean, warn:
 }
 
 /** A delay often comes from another service's header, so an invalid one must not cost the job. */
-function retryDelayOf(
-  retry: RetryLaterError,
-  nowMs: number,
-  hasLongDelays: boolean,
-  warn: (text: string) => void,
-): number | undefined {
+function retryDelayOf(retry: RetryLaterError, nowMs: number, warn: (text: string) => void): number | undefined {
   try {
     const delayMs = delayOf(retry, nowMs);
     if (delayMs === undefined) throw new Error('it has neither delayMs nor at');
-    if (delayMs > jobDelayMaxMs && !hasLongDelays) throw new Error('a delay over 30 days needs metadata.version 20');
     return delayMs;
   } catch (invalid) {
     warn(`gets the queue's backoff, because its ${retry.name} is invalid: ${(invalid as Error).message}`);

@@ -62,19 +62,14 @@ export function runHeadersOf(
   return headers;
 }
 
-export function needsJobUpdates(what: string): DomainError {
-  return new DomainError('UNSUPPORTED_VERSION', `${what} needs metadata.version 21: run "fleetmq cluster upgrade"`);
-}
-
-/** A cluster at a lower level would ignore the headers, so a job that has any is refused before it is sent. */
-export function checkFor({ priority }: RunOptions, maxWaitMs?: number): JobCheck {
-  return ({ name, jobOptions }) => {
-    if (maxWaitMs !== undefined && !jobOptions?.hasUpdates) return needsJobUpdates('maxWaitMs');
-    if (jobOptions === undefined) {
-      const what = 'priority, attempts, backoff, ifPending, checkDuplicate, skipIfPending and delays over 30 days';
-      return new DomainError('UNSUPPORTED_VERSION', `${what} need metadata.version 20: run "fleetmq cluster upgrade"`);
-    }
-    const { priorityLevels } = jobOptions;
+/** Release 0.9.0 would ignore the headers at a low feature level, so a job that has any is then refused before it is sent. */
+export function checkFor({ priority }: RunOptions): JobCheck {
+  return ({ name, priorityLevels }) => {
+    if (priorityLevels === undefined)
+      return new DomainError(
+        'UNSUPPORTED_VERSION',
+        'the options of jobs need a higher level: run "fleetmq cluster upgrade"',
+      );
     if (priority === undefined || (priority <= priorityLevels && priorityLevels > 1)) return undefined;
     const has = priorityLevels > 1 ? `only ${priorityLevels} levels` : 'no priorities';
     const advice = `raise its priorityLevels with admin.queues.configure()`;

@@ -63,7 +63,7 @@ export interface TopicView {
   /** The topic's `delete.retention.ms`. */
   readonly deleteRetentionMs: number;
   /** Present for a queue whose cluster knows the options of jobs. */
-  readonly jobOptions?: { readonly priorityLevels: number; readonly hasUpdates?: boolean };
+  readonly priorityLevels?: number;
 }
 
 /** After this long without a response, the client stops letting other partitions wait for it. */
@@ -338,12 +338,7 @@ export class Metadata {
       // A queue's policy is only among its settings.
       cleanupPolicy: result.topic.cleanupPolicy || (result.topic.config['cleanup.policy'] ?? 'delete'),
       deleteRetentionMs: Number(result.topic.deleteRetentionMs),
-      ...(result.topic.hasJobOptions && {
-        jobOptions: {
-          priorityLevels: Number(result.topic.config['queue.priority.levels'] ?? 1),
-          hasUpdates: result.topic.hasJobUpdates,
-        },
-      }),
+      ...(result.topic.hasJobUpdates && { priorityLevels: Number(result.topic.config['queue.priority.levels'] ?? 1) }),
     };
     this.#remember(view);
     return view;

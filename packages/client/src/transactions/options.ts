@@ -8,8 +8,8 @@ import { type ProducerOptions, producerRules } from '../producer/options.ts';
 export interface TransactionalOptions<Key, Value>
   extends Omit<ProducerOptions<Key, Value>, 'acks' | 'idempotent' | 'onDelivery'> {
   /**
-   * Identifies the producer across restarts: a new producer with this ID fences the previous one. 1 to 1,024 bytes, or to
-   * 249 characters below `metadata.version` 24. Kafka: `transactional.id`.
+   * Identifies the producer across restarts: a new producer with this ID fences the previous one. 1 to 1,024 bytes.
+   * Kafka: `transactional.id`.
    */
   readonly transactionalId: string;
   /**
@@ -31,10 +31,9 @@ export interface TransactionOptions {
 /** A plain producer's options may be reused. A transaction overrides `acks` and `idempotent`. */
 type AcceptedOptions<Key, Value> = TransactionalOptions<Key, Value> & ProducerOptions<Key, Value>;
 
-/** Only the cluster knows whether its `metadata.version` allows long IDs. */
 const idRule = is.rule(
   'a string of 1 to 1,024 bytes',
-  (value) => is.string.accepts(value) && coordinatedIdFault(value as string, true) === undefined,
+  (value) => is.string.accepts(value) && coordinatedIdFault(value as string) === undefined,
 );
 
 /** Returns the options that are present. Throws INVALID_CONFIG for one that is misspelled or invalid. */

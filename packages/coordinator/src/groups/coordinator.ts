@@ -513,12 +513,8 @@ function predecessor({ members }: Group, memberId: string, instanceId: string): 
 function isTargetOutdated(group: Group, member: Member, moment: CallMoment): boolean {
   const subscribed = subscribedBy(member, moment);
   if (haveTopicsChanged(group, subscribed, moment.topics) || hasLostTopic(member, subscribed)) return true;
-  // The member joined before the feature level was raised.
-  return (
-    moment.storesBaselines === true &&
-    group.baselines.size === 0 &&
-    (subscribed.length > 0 || member.topicPattern !== '')
-  );
+  // Releases before 0.3.0 stored no baselines.
+  return group.baselines.size === 0 && (subscribed.length > 0 || member.topicPattern !== '');
 }
 
 function assertEmpty({ groupId, members, staged }: Group): void {

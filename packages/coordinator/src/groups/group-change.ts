@@ -75,7 +75,7 @@ export class GroupChange {
       ...(isConsumer && { isConsumer }),
     };
     // Kafka clients decide for themselves where to start in a new partition.
-    if (moment.storesBaselines && !isConsumer) this.#baselines = changedBaselines(this.#group, subscribers, moment);
+    if (!isConsumer) this.#baselines = changedBaselines(this.#group, subscribers, moment);
     const targets = assignPartitions(wantedAssignor(members), subscribers, partitionCounts, moment.rackOf);
     for (const member of members) {
       const target = targets.get(member.memberId) ?? new Map();

@@ -28,8 +28,6 @@ export interface CallMoment {
   readonly rackOf: RackView;
   /** Returns the longest time for which the topic keeps a record, which may be Infinity, or 0 if it does not exist. */
   readonly recordLifetimeMs: (topic: string) => number;
-  /** Whether the cluster's feature level allows baseline records. */
-  readonly storesBaselines?: boolean;
 }
 
 /** A response and its records. The response may be sent once these and all earlier decisions' records are durable. */
@@ -160,9 +158,9 @@ export interface OffsetAnswer {
 
 const idMax = 249;
 
-/** Throws INVALID_REQUEST for a group ID or transactional ID of invalid length. Only the broker knows the feature level. */
-export function assertCoordinatedId(value: string, name: string, allowsLongIds = true): void {
-  const fault = coordinatedIdFault(value, allowsLongIds);
+/** Throws INVALID_REQUEST for a group ID or transactional ID of invalid length. */
+export function assertCoordinatedId(value: string, name: string): void {
+  const fault = coordinatedIdFault(value);
   if (fault !== undefined) throw new DomainError('INVALID_REQUEST', `${name} ${fault}`);
 }
 

@@ -54,7 +54,7 @@ export interface Member {
   readonly sessionTimeoutMs?: number;
   /** Present if a native member reads through Subscribe, and so cannot seek. See repeated-input.ts. */
   readonly hasStream?: true;
-  /** The address of a native member, from `metadata.version` 21. */
+  /** The address of a native member. */
   readonly clientHost?: string;
   /** Present if the member is a Kafka client with `group.protocol=consumer`. */
   readonly consumer?: ConsumerState;

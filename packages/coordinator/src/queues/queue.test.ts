@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { jobDelayMaxMs } from '@fleetmq/shared';
+import { longJobDelayMaxMs } from '@fleetmq/shared';
 import * as fc from 'fast-check';
 import { bytes, defaults, Harness, offsetsOf } from '../testing/queue-harness.ts';
 import { QueueCoordinator } from './coordinator.ts';
@@ -187,28 +187,15 @@ describe('job IDs', () => {
     here.pass(1);
     assert.deepEqual([...here.queue.index.ids.keys()], ['48', '49']);
   });
-
-  test('beyond the limit, the oldest IDs are forgotten', () => {
-    const here = new Harness({}, { rememberedMax: 2 });
-    for (const id of ['a', 'b', 'c']) {
-      here.add({ id });
-      here.report(here.lease()[0], 'completed');
-      here.pass(1);
-    }
-    assert.deepEqual(
-      ['a', 'b', 'c'].map((id) => here.add({ id }) !== undefined),
-      [true, false, false],
-    );
-  });
 });
 
 test('a record with an invalid header is a dead job that names the header', () => {
   const here = new Harness();
-  for (const delay of ['', '-1', '1.5', '1e3', ' 5', '5s', String(jobDelayMaxMs + 1), '9'.repeat(400)]) {
+  for (const delay of ['', '-1', '1.5', '1e3', ' 5', '5s', String(longJobDelayMaxMs + 1), '9'.repeat(400)]) {
     assert.match(here.add({ delay }).error, /^invalid header fleetmq-delay-ms/, delay);
   }
   for (const id of ['', 'é'.repeat(101)]) assert.match(here.add({ id }).error, /^invalid header fleetmq-job-id/);
-  here.add({ delay: String(jobDelayMaxMs), id: 'é'.repeat(100) });
+  here.add({ delay: String(longJobDelayMaxMs), id: 'é'.repeat(100) });
   assert.deepEqual(here.counts, { waiting: 0, delayed: 1, running: 0, dead: 10 });
 });
 
@@ -221,9 +208,6 @@ test('`workers` has the running jobs of each worker', () => {
 
 describe('limits', () => {
   const cases = [
-    [{ parkedMax: 3 }, () => ({ delay: '1000' }), 3, /3 jobs are delayed or dead/],
-    [{ blockedMax: 3 }, () => ({ key: 'hot' }), 4, /3 jobs wait for their keys/],
-    [{ textMax: 10 }, (count) => ({ id: `job-${count}` }), 2, /10 characters/],
     [{ memoryBytes: 1_000 }, () => ({ delay: '1000' }), 6, /queues.memory-bytes/],
     [{ memoryBytes: 1_000 }, (count) => ({ id: `${count}`.repeat(200) }), 2, /queues.memory-bytes/],
     [{ runnableMax: 5 }, () => ({}), 5, /^none$/],
@@ -325,7 +309,10 @@ describe('storage', () => {
     here.store();
     const hex = here.log.map(({ key, value }) => [key, value].map((each) => Buffer.from(each).toString('hex')));
     assert.deepEqual(hex, [
-      ['1201741801', '1880a0f1c2b13422017822017722026e6f2a1a003500ebf1b0f0eec41e01000001010108000c025b0000010002'],
+      [
+        '1201741801',
+        '38011880a0f1c2b13422017822017722026e6f2a1a003500ebf1b0f0eec41e01000001010108000c025b00000100023203012006',
+      ],
       ['120174', '0a0103'],
     ]);
   });
@@ -487,23 +474,6 @@ describe('results', () => {
     here.pass(1);
   };
 
-  test('the oldest are dropped at either limit, and all leave the log when they expire', () => {
-    for (const limits of [{ resultsMax: 2 }, { textMax: 200 }, { memoryBytes: 10_000 }]) {
-      const here = new Harness({ keepResultsMs: 1_000 }, limits);
-      for (const text of 'abc') run(here, text);
-      assert.equal(here.queue.results.evictedCount, 1);
-      here.store();
-      here.failOver();
-      assert.deepEqual(
-        [0, 1, 2].map((offset) => here.fate(offset).result?.bytes),
-        [undefined, bytes('b'), bytes('c')],
-      );
-      here.pass(60_000);
-      here.store();
-      assert.deepEqual(here.queue.table.slots(), [0]);
-    }
-  });
-
   test('a queue without the setting stores none, and a release that knows only pages refuses them', () => {
     const [plain, keeping] = [new Harness(), new Harness({ keepResultsMs: 1_000 })];
     for (const here of [plain, keeping]) run(here, 'a');
@@ -562,9 +532,7 @@ test('an occurrence that is appended twice runs once, even without deduplication
   assert.equal(timetable.list()[0].nextMs, nextMs + 5_000);
 });
 
-describe('the options of metadata.version 20', () => {
-  const upgraded = (settings = {}, limits = {}) => new Harness({ hasJobOptions: true, ...settings }, limits);
-
+describe('the options of jobs', () => {
   test('jobs that keep returning take turns with new ones and with each other, and do not fill the look-ahead', () => {
     const here = new Harness({}, { runnableMax: 3 });
     for (let i = 0; i < 3; i++) here.add();
@@ -581,7 +549,7 @@ describe('the options of metadata.version 20', () => {
   });
 
   test('priorities order all partitions, but not the jobs of a key, and survive a failover', () => {
-    const here = upgraded({ priorityLevels: 3 });
+    const here = new Harness({ priorityLevels: 3 });
     const jobs = [
       { key: 'k' },
       { priority: 7 },
@@ -609,9 +577,9 @@ describe('the options of metadata.version 20', () => {
       return here.counts.waiting;
     };
     const limits = { runnableMax: 5, memoryBytes: 2 * 192 * 50 };
-    assert.equal(readCount(upgraded({}, limits), { priority: 1 }), 5);
-    assert.equal(readCount(upgraded({}, limits), { id: 'a', 'if-pending': 'keep' }), 50);
-    const prioritized = upgraded({ priorityLevels: 2 }, limits);
+    assert.equal(readCount(new Harness({}, limits), { priority: 1 }), 5);
+    assert.equal(readCount(new Harness({}, limits), { id: 'a', 'if-pending': 'keep' }), 50);
+    const prioritized = new Harness({ priorityLevels: 2 }, limits);
     assert.equal(readCount(prioritized), 50);
     assert.match(prioritized.queue.capacity.backlogLimit, /half of queues.memory-bytes/);
     assert.equal(prioritized.queue.limitReached, undefined);
@@ -622,7 +590,7 @@ describe('the options of metadata.version 20', () => {
       ['fixed:500', [500, 500, 500, 500]],
       ['exponential:50', [50, 100, 200, 300]],
     ]) {
-      const here = upgraded();
+      const here = new Harness();
       here.add({ attempts: 5, backoff });
       for (const delayMs of delays) {
         here.report(here.lease()[0], 'failed');
@@ -637,7 +605,7 @@ describe('the options of metadata.version 20', () => {
     }
   });
 
-  test('an invalid option makes a dead job that replaces nothing, and an older level ignores all of them', () => {
+  test('an invalid option makes a dead job that replaces nothing', () => {
     const invalid = [
       { priority: 0 },
       { attempts: '1e3' },
@@ -645,13 +613,11 @@ describe('the options of metadata.version 20', () => {
       { 'if-pending': 'yes' },
       { 'if-pending': 'keep' },
     ];
-    const [here, old] = [upgraded({ priorityLevels: 2 }), new Harness()];
+    const here = new Harness({ priorityLevels: 2 });
     for (const options of invalid) {
       assert.match(here.add(options).error, new RegExp(`^invalid header fleetmq-job-${Object.keys(options)}: `));
-      assert.equal(old.add(options).state, 'available');
     }
     const delay = String(366 * 86_400_000);
-    assert.match(old.add({ delay }).error, /30 days/);
     const pending = here.add({ id: 'a', delay });
     assert.equal(here.add({ id: 'a', 'if-pending': 'replace', delay: `${delay}0` }).state, 'archived');
     assert.equal(statusOf(here.queue, pending), 'delayed');
@@ -667,7 +633,7 @@ describe('the options of metadata.version 20', () => {
     };
     for (const ifPending of ['keep', 'replace']) {
       const seen = Object.entries(fates).map(([name, outcome]) => {
-        const here = upgraded();
+        const here = new Harness();
         here.add({ id: 'a' });
         if (outcome) here.report(here.lease()[0], outcome);
         here.add({ id: 'a', 'if-pending': ifPending });
@@ -688,7 +654,7 @@ describe('the options of metadata.version 20', () => {
 
   test('a job that is replaced while it runs may finish, but is not retried and frees its key', () => {
     for (const outcome of ['failed', 'postponed', 'released', 'running']) {
-      const here = upgraded();
+      const here = new Harness();
       here.add({ id: 'a', key: 'k' });
       const [receipt] = here.lease();
       here.add({ id: 'a', key: 'k', 'if-pending': 'replace' });
@@ -701,14 +667,14 @@ describe('the options of metadata.version 20', () => {
   });
 
   test('a dead job and its ID go after keepDeadMs, but a caller that waits for its result has a minute', () => {
-    const here = upgraded({ keepDeadMs: 1_000 });
+    const here = new Harness({ keepDeadMs: 1_000 });
     here.add({ id: 'a' });
     here.report(here.lease()[0], 'rejected');
     here.pass(999);
     assert.deepEqual([here.add({ id: 'a' }), here.counts.dead], [undefined, 1]);
     here.timeMs++;
     assert.deepEqual([here.add({ id: 'a' }).offset, here.counts.dead], [2, 0]);
-    const keeping = upgraded({ keepDeadMs: 0, keepResultsMs: 3_600_000 });
+    const keeping = new Harness({ keepDeadMs: 0, keepResultsMs: 3_600_000 });
     keeping.add();
     keeping.report(keeping.lease()[0], 'rejected');
     keeping.pass(59_999);
@@ -718,7 +684,7 @@ describe('the options of metadata.version 20', () => {
   });
 
   test('the running limit counts all workers, also after a failover', () => {
-    const here = upgraded({ runningLimit: 3 });
+    const here = new Harness({ runningLimit: 3 });
     for (let i = 0; i < 9; i++) here.add();
     const [first] = here.lease(2, 'a');
     here.store();
@@ -729,7 +695,7 @@ describe('the options of metadata.version 20', () => {
   });
 
   test('progress ends with its attempt, stores nothing, and has a limit', () => {
-    const here = upgraded({}, { textMax: 40 });
+    const here = new Harness({}, { progressLengthMax: 10 });
     const jobs = [here.add(), here.add()];
     const receipts = here.lease();
     here.store();
@@ -745,7 +711,7 @@ describe('the options of metadata.version 20', () => {
   });
 
   test('the completed count survives a failover, and the rates cover the last minute', () => {
-    const here = upgraded();
+    const here = new Harness();
     for (let second = 0; second < 120; second++) {
       for (let i = 0; i < (second < 50 ? 9 : 2); i++) here.add();
       for (const receipt of here.lease()) here.report(receipt, 'completed');
@@ -762,24 +728,13 @@ describe('the options of metadata.version 20', () => {
     assert.equal(here.queue.tally.completed, 590);
   });
 
-  test('an older level stores nothing for a duplicate or the count', () => {
-    const here = new Harness();
-    for (let i = 0; i < 2; i++) here.add({ id: 'a' });
-    here.report(here.lease()[0], 'completed');
-    here.queue.tally.sample(here.moment);
-    assert.deepEqual(
-      here.queue.table.changes().filter(({ value }) => value[0] === 0),
-      [],
-    );
-  });
-
   test('the runs name exactly the unfinished and unread offsets', async () => {
     const property = fc.property(
       fc.array(fc.boolean(), { maxLength: 300 }),
       fc.nat(310),
       fc.nat(9),
       (dies, start, length) => {
-        const here = upgraded();
+        const here = new Harness();
         for (const isDead of dies) {
           here.add();
           here.report(here.lease()[0], isDead ? 'rejected' : 'completed');

@@ -101,7 +101,6 @@ export class Queue implements QueueSteps {
     this.#limits = { ...defaultQueueLimits, ...limits };
     this.#onEvent = onEvent;
     this.#moment = moment;
-    table.storesChanges ||= moment.hasChangeRecords === true;
     this.index = new JobIndex(table, moment.wallMs, moment.runningMs + moment.settings.leaseMs + queueLeaderLeaseMs);
     this.schedule = this.index.schedule;
     this.rate = new RateWindow(table);
@@ -126,7 +125,6 @@ export class Queue implements QueueSteps {
       values: this.values,
       tally: this.tally,
       limits: this.#limits,
-      hasJobUpdates: () => this.#moment.hasJobUpdates === true,
       onEvent,
       onProgressDropped: () => this.droppedProgressCount++,
       onUnfinished: (job) => {
@@ -219,9 +217,9 @@ export class Queue implements QueueSteps {
     const known = this.index.withId(id) ?? this.spilledIds.find(id);
     if (known === undefined || wasRemovedBefore(known, fields)) return undefined;
     if (ifPending !== undefined) return ifPending === 'keep' && known.state === jobState.pending ? known : undefined;
-    const { wallMs, settings, hasChangeRecords } = this.#moment;
+    const { wallMs, settings } = this.#moment;
     const { deduplicationMs, keepDeadMs } = settings;
-    const isAppendAhead = hasChangeRecords && known.dueMs <= wallMs && fields.addedMs > wallMs + appendSkewMs;
+    const isAppendAhead = known.dueMs <= wallMs && fields.addedMs > wallMs + appendSkewMs;
     const addedMs = isAppendAhead ? wallMs : fields.addedMs;
     const keptMs =
       known.state === jobState.finished ? deduplicationMs : known.state === jobState.dead ? keepDeadMs : undefined;
@@ -268,7 +266,6 @@ export class Queue implements QueueSteps {
   /** Applies everything that depends on time: delays and leases end, results and IDs expire, and memory limits are enforced. */
   advance(moment: QueueMoment): void {
     const { schedule } = this;
-    this.table.storesChanges ||= moment.hasChangeRecords === true;
     schedule.advance(moment.wallMs);
     this.countdowns.advance(moment);
     for (let job = schedule.expiredAt(moment.runningMs); job !== undefined; job = schedule.expiredAt(moment.runningMs))

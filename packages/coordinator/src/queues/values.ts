@@ -249,7 +249,7 @@ export interface QueueSettings {
   readonly runningLimit?: number;
 }
 
-/** The current time, settings and feature levels, which the broker passes in because the queue has no clock of its own. */
+/** The current time and settings, which the broker passes in because the queue has no clock of its own. */
 export interface QueueMoment {
   /** The monotonic time. */
   readonly nowMs: number;
@@ -260,14 +260,6 @@ export interface QueueMoment {
   readonly settings: QueueSettings;
   /** Every job that was appended before this time has been read. Default: `wallMs`. */
   readonly readUpToMs?: number;
-  /** Whether the cluster is at metadata.version 20. */
-  readonly hasJobOptions?: boolean;
-  /** Whether it is at metadata.version 21, and so evicts pages. */
-  readonly hasJobUpdates?: boolean;
-  /** Whether it is at metadata.version 22, and so stores changes to pages. */
-  readonly hasChangeRecords?: boolean;
-  /** Whether it is at metadata.version 23, and so spills IDs. */
-  readonly hasSpilledIds?: boolean;
   /** By partition: the end offset of the queue's log, or infinity if that is unknown. By default, nothing is unread. */
   readonly endOffsets?: readonly number[];
   /** By partition: a lower bound for the append times of the committed jobs that are still unread. By default, there are none. */
@@ -278,27 +270,14 @@ export interface QueueMoment {
 export interface QueueLimits {
   /** The size of the look-ahead: the number of jobs that could start their first attempt now. The partitions share it equally. */
   readonly runnableMax: number;
-  /**
-   * The number of due jobs that wait for their keys. From metadata.version 21, the queue reads beyond this while no job can
-   * start.
-   */
+  /** The number of due jobs that wait for their keys. The queue reads beyond this while no job can start. */
   readonly blockedMax: number;
-  /** Below metadata.version 21: the number of jobs that are delayed, dead or due for another attempt. */
-  readonly parkedMax: number;
-  /**
-   * A number of characters, of which progress may use a quarter. Below metadata.version 21, the errors and IDs of unfinished jobs
-   * may use all of it, results half, and stack traces a quarter.
-   */
-  readonly textMax: number;
+  /** The number of characters that the progress of all running jobs may take. */
+  readonly progressLengthMax: number;
   /** No more jobs are leased while this many run. */
   readonly runningMax: number;
-  /**
-   * The number of finished jobs that are kept in memory for their IDs. Beyond this, pages are evicted, or below metadata.version
-   * 21 the oldest IDs are forgotten.
-   */
+  /** The number of finished jobs that are kept in memory for their IDs. Beyond this, pages are evicted. */
   readonly rememberedMax: number;
-  /** Below metadata.version 21: the number of results. Beyond this, the oldest are dropped early. */
-  readonly resultsMax: number;
   /** The number of cancelled jobs that are still unread. The same limit applies to cancelled IDs that the backlog may repeat. */
   readonly tombstonesMax: number;
   /** The estimated memory of all jobs (memory.ts). By default, there is no limit. */
@@ -310,10 +289,8 @@ export interface QueueLimits {
 export const defaultQueueLimits: QueueLimits = {
   runnableMax: 2_000,
   blockedMax: 100_000,
-  parkedMax: 1_000_000,
-  textMax: 64 * 1_048_576,
+  progressLengthMax: 16 * 1_048_576,
   runningMax: 100_000,
   rememberedMax: 250_000,
-  resultsMax: 100_000,
   tombstonesMax: 100_000,
 };

@@ -1,13 +1,11 @@
 import { Harness } from './queue-harness.ts';
 
-const level21 = { hasJobOptions: true, hasJobUpdates: true };
-
 /** Does what the broker's pager does, with every page that can be evicted. */
 export class Evicting extends Harness {
   loadCount = 0;
 
   constructor(settings = {}, limits = {}) {
-    super({ ...level21, ...settings }, { loadedBytes: 0, ...limits });
+    super(settings, { loadedBytes: 0, ...limits });
   }
 
   evict() {

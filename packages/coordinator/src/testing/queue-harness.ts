@@ -4,7 +4,8 @@ import { jobOfRecord } from '../queues/jobs/new-job.ts';
 import { overviewOf } from '../queues/jobs/overview.ts';
 import { replayedBytesMax } from '../queues/memory/memory.ts';
 import { Queue } from '../queues/queue.ts';
-import { decodeQueueRecord, encodeQueueRecord } from '../queues/storage/record-codec.ts';
+import { foldPage, partNameOf } from '../queues/storage/change-codec.ts';
+import { decodeQueueRecord, encodePage, encodeQueueRecord } from '../queues/storage/record-codec.ts';
 import { defaultQueueLimits } from '../queues/values.ts';
 import { needsOf } from './needs.ts';
 
@@ -35,10 +36,6 @@ export class Harness {
       runningMs: this.timeMs,
       wallMs: this.timeMs + this.clockErrorMs,
       settings: this.settings,
-      hasJobOptions: this.settings.hasJobOptions,
-      hasJobUpdates: this.settings.hasJobUpdates,
-      hasChangeRecords: this.settings.hasChangeRecords,
-      hasSpilledIds: this.settings.hasSpilledIds,
       readUpToMs: this.readUpToMs,
       endOffsets: this.endOffsets,
       unreadFromMs: this.unreadFromMs,
@@ -54,6 +51,23 @@ export class Harness {
     for (const [offset, stored] of this.log.entries()) this.coordinator.apply(decodeQueueRecord(stored), offset);
     for (const read of this.coordinator.reads('t')) this.finish(read);
     this.queue = new Queue(this.coordinator.open('t'), this.limits, this.moment, (event) => this.events.push(event));
+  }
+
+  /** Like `failOver`, but from the log that release 0.6.0 would have written: each page is whole, and has no version. */
+  upgrade() {
+    const latest = new Map(this.log.map(decodeQueueRecord).map((record) => [record.slot, record]));
+    const live = [...latest.values()].filter(({ value }) => value !== undefined);
+    const named = live.map((record) => ({ record, name: record.slot === 0 ? undefined : partNameOf(record.value) }));
+    const changes = named.filter(({ name }) => name?.isChange).sort((a, b) => a.name.version - b.name.version);
+    this.log = named.flatMap(({ record, name }) => {
+      if (name === undefined) return encodeQueueRecord(record);
+      if (name.isChange) return [];
+      const isOwn = (each) =>
+        each.partition === name.partition && each.number === name.number && each.version > name.version;
+      const own = changes.filter((change) => isOwn(change.name)).map((change) => change.record.value);
+      return encodeQueueRecord({ ...record, value: encodePage({ ...foldPage(record.value, own), version: 0 }) });
+    });
+    this.failOver();
   }
 
   store(records = this.queue.table.changes()) {

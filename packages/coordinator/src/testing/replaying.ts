@@ -3,7 +3,7 @@ import { GroupCoordinator } from '../groups/coordinator.ts';
 import { defaultGroupLimits, type GroupLimits } from '../groups/limits.ts';
 import { TopicPatterns } from '../groups/patterns.ts';
 import { decodeGroupRecord, encodeGroupRecord } from '../groups/record-codec.ts';
-import type { CallMoment } from '../groups/requests.ts';
+import type { CallMoment, Decision } from '../groups/requests.ts';
 import type { GroupRecord, TopicView } from '../groups/values.ts';
 import { StoredLog } from './stored-log.ts';
 
@@ -16,6 +16,7 @@ export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecor
   /** The racks of the partition leaders, by topic and partition. */
   readonly racks = new Map<string, readonly string[]>();
   nowMs = 0;
+  /** False stands for release 0.2.0. */
   storesBaselines = true;
   readonly #patterns = new TopicPatterns();
 
@@ -28,11 +29,17 @@ export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecor
     });
   }
 
+  override carryOut<Answer>({ answer, records }: Decision<Answer>): Answer {
+    return super.carryOut({
+      answer,
+      records: records.filter(({ kind }) => this.storesBaselines || kind !== 'baseline'),
+    });
+  }
+
   get moment(): CallMoment {
     return {
       nowMs: this.nowMs,
       wallMs: startedAtMs + this.nowMs,
-      storesBaselines: this.storesBaselines,
       topics: (name) => this.topics.get(name),
       recordLifetimeMs: (topic) => this.recordLifetimes.get(topic) ?? 0,
       rackOf: ({ topic, partition }) => this.racks.get(topic)?.[partition] ?? '',

@@ -17,7 +17,7 @@
  *     reset g offsets=(orders-0:7)
  *     list [prefix=a] [after=b] [size=10]
  *     delete-offsets g orders
- *     baselines on | off                          sets whether the feature level allows baselines
+ *     baselines on | off                          sets whether baselines are stored
  */
 
 import { isDomainError, type TopicPartitionName } from '@fleetmq/shared';

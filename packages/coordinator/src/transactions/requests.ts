@@ -23,7 +23,7 @@ export interface InitRequest extends TransactionCaller {
   readonly newProducerId: bigint;
   /** Undefined selects the default. */
   readonly timeoutMs: number | undefined;
-  /** See `NamingCaller`. It is absent below metadata.version 23. */
+  /** See `NamingCaller`. */
   readonly callerHash?: number | undefined;
 }
 

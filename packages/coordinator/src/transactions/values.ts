@@ -42,7 +42,7 @@ export interface TransactionalProducer {
   readonly ended: EndedEpoch | undefined;
   /** Present for a Kafka client that keeps one epoch across transactions. */
   readonly kept?: KeptEpoch | undefined;
-  /** The hashes of the callers that have initialized the ID, newest first (named.ts). Requires metadata.version 23. */
+  /** The hashes of the callers that have initialized the ID, newest first (named.ts). */
   readonly initializers?: readonly number[];
   /** With `initializers`: the last transaction was aborted without its producer's request, and the producer has not confirmed that. */
   readonly isInterrupted?: true;

@@ -24,7 +24,7 @@ async function start(
   const timers = { after: () => ({ cancel: () => undefined }) };
   const ports = { disk, timers, checksum: tableChecksum, random: seededRandom(seed), logger: silentLogger };
   const journal = await openJournal({ ...ports, later: setImmediate, checkpointBytes, checkpointMs: 1, admit });
-  const logDisk = journaledDisk(disk, journal, () => writeBytes);
+  const logDisk = journaledDisk(disk, journal, writeBytes);
   const open = (folder) => openTestLog(logDisk, config, { folder });
   const logs = [];
   for (const folder of folders) logs.push(await open(folder));
@@ -125,7 +125,7 @@ test('a read returns its bytes although a write-back and further appends happen 
   const stored = await disk.open('file', 'create');
   const { read } = stored;
   stored.read = (...args) => read.apply(stored, args).finally(() => mayRead);
-  const file = new JournaledFile(stored, 'file', journal, () => writeBytesMax);
+  const file = new JournaledFile(stored, 'file', journal, writeBytesMax);
   await file.write([Uint8Array.of(1, 2)], 0);
   await journal.checkpoint();
   await file.write([Uint8Array.of(3, 4)], 2);

@@ -9,8 +9,8 @@ import { isOutOfRoom } from '../files.ts';
 import { type Backlog, type Extent, folderOf, writeDurably } from './backlog.ts';
 import type { Journal, JournalWriter } from './journal.ts';
 
-/** `writeBytesMax` returns the size of the largest write that the journal takes now. Larger ones are not written twice. */
-export function journaledDisk(disk: Disk, journal: Journal, writeBytesMax: () => number): Disk {
+/** `writeBytesMax` is the size of the largest write that the journal takes. Larger ones are not written twice. */
+export function journaledDisk(disk: Disk, journal: Journal, writeBytesMax: number): Disk {
   const revoke = async (path: string): Promise<void> => {
     for (const backlog of journal.backlogs.at(path)) await journal.revoke(backlog);
   };
@@ -51,10 +51,10 @@ export class JournaledFile implements DiskFile {
   readonly writesAreDurable: boolean;
   readonly #file: DiskFile;
   readonly #journal: Journal;
-  readonly #writeBytesMax: (() => number) | undefined;
+  readonly #writeBytesMax: number | undefined;
 
   /** Without `writeBytesMax`, writes are neither durable nor journaled. */
-  constructor(file: DiskFile, path: string, journal: Journal, writeBytesMax: (() => number) | undefined) {
+  constructor(file: DiskFile, path: string, journal: Journal, writeBytesMax: number | undefined) {
     this.path = path;
     this.writesAreDurable = writeBytesMax !== undefined;
     this.#file = file;
@@ -64,7 +64,7 @@ export class JournaledFile implements DiskFile {
 
   /** Whether this write would go through the journal now. */
   isJournaled(position: number, length: number): boolean {
-    return length > 0 && length <= (this.#writeBytesMax?.() ?? 0) && this.#journal.accepts(this.path, position, length);
+    return length > 0 && length <= (this.#writeBytesMax ?? 0) && this.#journal.accepts(this.path, position, length);
   }
 
   /** An alternative to `write` that creates no promise. The writer's entry must satisfy `isJournaled`. */

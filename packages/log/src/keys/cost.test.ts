@@ -148,7 +148,7 @@ test('the index shrinks with compaction and retention', async () => {
   const index = newIndex();
   await buildFully(index);
   const before = index.diskBytes;
-  await log.roll?.();
+  await log.roll();
   await compact(log);
   await buildFully(index);
   assert.ok(index.diskBytes < before / 20, `${index.diskBytes} of ${before} bytes are left`);

@@ -32,7 +32,7 @@ export async function readLocated(
   if (locator.done || log.abortedTransactions(offset, offset + 1).length > 0) return undefined;
   const distance = locator.varint();
   const lengthAndFlag = locator.varint();
-  const part = await log.readPart?.({ offset, distance, length: lengthAndFlag >>> 1 }).catch((error: unknown) => {
+  const part = await log.readPart({ offset, distance, length: lengthAndFlag >>> 1 }).catch((error: unknown) => {
     if (!isDomainError(error)) throw error;
     return undefined;
   });

@@ -129,7 +129,7 @@ class World {
   /** The model leaves erased records out anyway. */
   async #thin(): Promise<void> {
     const highWatermark = (): number => this.#log.durableEndOffset;
-    await this.#log.applyErasures?.({ nowMs: this.#timeMs, delayMs: 0, highWatermark, codecs: nodeCodecs });
+    await this.#log.applyErasures({ nowMs: this.#timeMs, delayMs: 0, highWatermark, codecs: nodeCodecs });
   }
 
   /** Loses committed records without the index's knowledge, and continues in another epoch. */

@@ -1,7 +1,7 @@
 /** A cluster for authentication tests: nodes with their own copies of the metadata, on a clock that tests move by hand. */
 import { create } from '@bufbuild/protobuf';
 import { AuthService } from '@fleetmq/gen/client/auth';
-import { emptyCluster, MetadataImage, securityKey, withFormerPasswords } from '@fleetmq/metadata';
+import { MetadataImage, securityKey, withFormerPasswords } from '@fleetmq/metadata';
 import { deriveCredential, ScramClient } from '@fleetmq/security/scram';
 import { DomainError, seededRandom, silentLogger } from '@fleetmq/shared';
 import { securitySettings } from '@fleetmq/shared/node';
@@ -59,7 +59,7 @@ export class TestCluster {
     this.put({ kind: 'user', name, ...credential, version: this.history.length + 1 });
   }
 
-  /** Changes a password as a cluster at metadata.version 21 does. */
+  /** Changes a password as the controllers do. */
   async rotate(name, password, keepMs = 0) {
     const stored = this.history.flat().findLast(({ entry }) => entry?.name === name).entry;
     const user = {
@@ -69,13 +69,6 @@ export class TestCluster {
       version: this.history.length + 1,
     };
     this.put(withFormerPasswords(user, stored, keepMs && this.time.nowMs + keepMs));
-  }
-
-  setLevel(level) {
-    this.#commit({
-      kind: 'cluster-changed',
-      cluster: { ...emptyCluster, features: new Map([['metadata.version', level]]) },
-    });
   }
 
   put(entry) {

@@ -1,4 +1,4 @@
-/** The headers and limits of the job options that need `metadata.version` 20. All values are UTF-8 text. */
+/** The headers and limits of the options of jobs. All values are UTF-8 text. */
 import { jobIdHeader } from './jobs.ts';
 
 /** Decimal digits from 1, which runs first. A queue without priority levels ignores it. */
@@ -12,11 +12,7 @@ export const jobIfPendingHeader = 'fleetmq-job-if-pending';
 /** With `replace`: the job is due at most this many milliseconds after the first of the jobs that it stands for was added. */
 export const jobMaxWaitHeader = 'fleetmq-job-max-wait-ms';
 
-/**
- * Starts a value of the delay header that is a due time, in milliseconds since 1970. It needs `metadata.version` 21, so clients
- * send it before a second header with the delay. Older coordinators read only the last one, and older workers hide both from
- * handlers, which could copy a header with a new name to their next job.
- */
+/** Starts a value of the delay header that is a due time, in milliseconds since 1970. It takes precedence over a second header with a delay. */
 export const jobDueTimePrefix = '@';
 
 /**

@@ -5,7 +5,7 @@ export const jobDelayHeader = 'fleetmq-delay-ms';
 /** The ID by which duplicates are dropped, as UTF-8. */
 export const jobIdHeader = 'fleetmq-job-id';
 
-/** 30 days: the limit on a backoff and, below `metadata.version` 20, on every delay. */
+/** 30 days: the limit on a backoff. */
 export const jobDelayMaxMs = 2_592_000_000;
 export const jobIdBytesMax = 200;
 /** The number of characters of an error that are kept. */

@@ -212,6 +212,8 @@ class FleetInProcess implements Fleet {
   readonly security: FleetSecurity | undefined;
   /** Removed after the nodes have stopped. */
   readonly files: AsyncDisposableStack = new AsyncDisposableStack();
+  /** Rejects when a controller fails on its own. The other nodes would wait for it until the start times out. */
+  readonly #failure = Promise.withResolvers<never>();
   #client: Client | undefined;
 
   constructor(options: FleetOptions, plan: FleetPlan, security: FleetSecurity | undefined) {
@@ -222,7 +224,8 @@ class FleetInProcess implements Fleet {
     const newDisk = (role: keyof typeof spaces): Disk | undefined =>
       storage === 'memory' ? new RamDisk(spaces[role]) : undefined;
     const isBrokerRunning = (id: number): boolean => this.#brokers[id - 1]?.isRunning === true;
-    const members: MembersOptions = { plan, settings, logger, clock: this.clock, newDisk, isBrokerRunning };
+    const hooks = { newDisk, isBrokerRunning, onControllerFailed: this.#failure.reject };
+    const members: MembersOptions = { plan, settings, logger, clock: this.clock, ...hooks };
     this.#options = options;
     this.#plan = plan;
     this.security = security;
@@ -251,7 +254,7 @@ class FleetInProcess implements Fleet {
   /** Call this once. */
   async start(): Promise<void> {
     const { startTimeoutMs = 30_000, topics = {} } = this.#options;
-    await within(startTimeoutMs, this.#startMembers());
+    await within(startTimeoutMs, Promise.race([this.#startMembers(), this.#failure.promise]));
     const entrance = this.#gateway === undefined ? { brokers: this.brokers } : { url: this.url };
     const clientOptions = { ...entrance, clientId: 'testkit', timeoutMs: startTimeoutMs, clock: this.clock };
     this.#client = await connectAdministrator(clientOptions, this.security);

@@ -16,10 +16,11 @@ export interface MembersOptions {
   /** Returns undefined if the node uses the plan's data directory. */
   readonly newDisk: (role: 'controller' | 'broker') => Disk | undefined;
   readonly isBrokerRunning: (id: number) => boolean;
+  readonly onControllerFailed: (error: unknown) => void;
 }
 
 export function seatController(
-  { plan, settings, logger, clock, newDisk, isBrokerRunning }: MembersOptions,
+  { plan, settings, logger, clock, newDisk, isBrokerRunning, onControllerFailed }: MembersOptions,
   id: number,
 ): Seat<Controller> {
   const config = configsOf.controller(plan.flagsOf('controller', id), settings.controller);
@@ -29,7 +30,10 @@ export function seatController(
       clock,
       timers: clock,
       logger: logger.child({ controller: id }),
-      onFatal: giveUp,
+      onFatal: (error) => {
+        onControllerFailed(error);
+        giveUp();
+      },
       ...(settings.controller?.['broker.session-timeout-ms'] === undefined && { isBrokerRunning }),
       ...(disk !== undefined && { disk }),
     }),

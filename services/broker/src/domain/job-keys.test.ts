@@ -5,21 +5,20 @@ import { keptOwnerOf, selectsOwner } from './job-keys.ts';
 
 const bytes = (text) => new TextEncoder().encode(text);
 const long = 'k'.repeat(900);
-const now = 'all-with-subjects';
 
 test("a result is selected only by what was kept of its owner, and is undecided where that could be another user's", () => {
   for (const [kept, key, subject, { subjects = [], keys = [], prefixes = [] }, expected] of [
-    [now, 'a', 'zoë', { subjects: ['zoë'] }, true],
-    [now, 'a', 'zoë', { subjects: ['zo'], keys: ['ab'] }, false],
-    [now, 'zoë/1', undefined, { prefixes: ['zoë/'] }, true],
-    [now, undefined, undefined, { subjects: ['ann'], keys: ['a'] }, false],
-    [now, long, 'ann', { prefixes: ['kk'] }, true],
-    [now, long, 'ann', { keys: [long.slice(0, 769)] }, undefined],
-    [now, long, 'ann', { keys: ['k'] }, false],
-    [now, 'a', long, { subjects: [long] }, undefined],
-    ['all', 'a', 'ann', { subjects: ['ann'] }, undefined],
-    ['all', 'a', 'ann', { subjects: ['ann'], keys: ['a'] }, true],
-    ['all', 'a', 'ann', { keys: ['b'] }, false],
+    ['all', 'a', 'zoë', { subjects: ['zoë'] }, true],
+    ['all', 'a', 'zoë', { subjects: ['zo'], keys: ['ab'] }, false],
+    ['all', 'zoë/1', undefined, { prefixes: ['zoë/'] }, true],
+    ['all', undefined, undefined, { subjects: ['ann'], keys: ['a'] }, false],
+    ['all', long, 'ann', { prefixes: ['kk'] }, true],
+    ['all', long, 'ann', { keys: [long.slice(0, 769)] }, undefined],
+    ['all', long, 'ann', { keys: ['k'] }, false],
+    ['all', 'a', long, { subjects: [long] }, undefined],
+    ['of-end-users', 'a', 'ann', { subjects: ['ann'] }, undefined],
+    ['of-end-users', 'a', 'ann', { subjects: ['ann'], keys: ['a'] }, true],
+    ['of-end-users', 'a', 'ann', { keys: ['b'] }, false],
     ['none', 'a', 'ann', { keys: ['a'] }, undefined],
   ]) {
     const headers = subject === undefined ? [] : [{ key: 'fleetmq-subject', value: bytes(subject) }];

@@ -6,7 +6,7 @@ import type { RecordView } from '@fleetmq/record';
 import { scopedIdHeader, selectsKey, subjectHeader, toLatin1 } from '@fleetmq/shared';
 import { type ErasureSelector, subjectOf } from './erasure-selector.ts';
 
-export type KeptKeys = 'none' | 'of-end-users' | 'all' | 'all-with-subjects';
+export type KeptKeys = 'none' | 'of-end-users' | 'all';
 
 /** See `Job.keyText` and `Job.subject`. */
 interface JobOwner {
@@ -36,7 +36,7 @@ function keptKeyOf(record: RecordView, kept: KeptKeys): string {
 export function keptOwnerOf(record: RecordView, kept: KeptKeys): { keyText?: string; subject?: string } | undefined {
   const keyText = keptKeyOf(record, kept);
   const key = keyText === '' ? undefined : { keyText };
-  if (kept !== 'all-with-subjects') return key;
+  if (kept !== 'all') return key;
   const subject = subjectOf(record);
   return keyText.length + subject.length > ownerBytesMax ? key : { ...key, subject };
 }

@@ -11,15 +11,19 @@ export interface BackupSettings {
 const hourMs = 3_600_000;
 
 /**
- * Returns undefined if there is no limit. Queues share the period of the backup's rewriting. A compacted topic may be large,
+ * Returns undefined if there is no limit. A compacted topic may be large,
  * so without `max.compaction.lag.ms` it has a limit only for the backup's sake, and a longer one.
  */
 export function removalLagMs(topic: string, config: TopicConfig, backup: BackupSettings): number | undefined {
   const { isQueue, isErasable, compacts, maxCompactionLagMs, minCompactionLagMs } = config;
-  if (isQueue || topic === queuesTopic)
-    return maxCompactionLagMs ?? minCompactionLagMs + rewritePeriodMs(backup.retentionMs);
+  if (isQueue || topic === queuesTopic) return queueRemovalLagMs(config, backup.retentionMs);
   if (isInternalTopic(topic) || !(isErasable || compacts)) return undefined;
   return maxCompactionLagMs ?? (backup.isOn ? minCompactionLagMs + backup.retentionMs : undefined);
+}
+
+/** Queues share the period of the backup's rewriting, whether or not the backup is on. */
+export function queueRemovalLagMs(config: TopicConfig, backupRetentionMs: number): number {
+  return config.maxCompactionLagMs ?? config.minCompactionLagMs + rewritePeriodMs(backupRetentionMs);
 }
 
 /** Returns how often a replica with this lag confirms what it has removed. */

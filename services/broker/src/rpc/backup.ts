@@ -91,7 +91,7 @@ export function backupRoutes(context: RpcContext): ServiceRoutes {
         nowMs: clock.wallMs(),
         signal,
       });
-      await backup.plans.savePlan(plan, signal);
+      await backup.plans.savePlan(plan);
       return { ...(plan.summary && { summary: plan.summary }) };
     },
     async startRestore({ restoreId, partial }, { signal }) {

@@ -3,7 +3,6 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
 import type { ListDiskHoldersRequest, ListDiskHoldersResponseSchema } from '@fleetmq/gen/broker/backup';
 import type { GetErasureStatusRequest, GetErasureStatusResponseSchema } from '@fleetmq/gen/client/backup';
-import { removalLevel, requireLevel } from '@fleetmq/metadata';
 import { goneByMs } from '../domain/erasure-status/holder.ts';
 import { inquiryOf } from '../shell/erasure-status/inquiry.ts';
 import { holderToProto } from '../wire/erasure-holders.ts';
@@ -14,7 +13,6 @@ export async function getErasureStatus(
   { topic, erasedTime }: GetErasureStatusRequest,
   signal: AbortSignal,
 ): Promise<MessageInitShape<typeof GetErasureStatusResponseSchema>> {
-  requireLevel(context.image.cluster.features, removalLevel);
   const inquiry = inquiryOf(context, topic, erasedTime && timestampMs(erasedTime));
   const holders = await context.erasureHolders.list(inquiry, signal);
   const goneMs = goneByMs(holders, inquiry.nowMs);

@@ -3,7 +3,6 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import type { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import type { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ErasureService } from '@fleetmq/gen/client/erasure';
-import { removalLevel, requireLevel } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { erasureSelectorOf } from '../domain/erasure-selector.ts';
 import { ChunkSelection, selectInTopic } from '../domain/streams/chunk-selection.ts';
@@ -62,7 +61,6 @@ export function erasureRoutes(context: RpcContext): ServiceRoutes {
   return typedRoutes(ErasureService, {
     async eraseSelected(request, call) {
       context.assertServing();
-      requireLevel(context.image.cluster.features, removalLevel);
       const target = targetOf(request.topicPartition);
       const selector = erasureSelectorOf(request.selector);
       const offsets = request.offsets && searchedOffsetsOf(request.offsets);

@@ -16,7 +16,6 @@ import {
   RemoveMemberResponseSchema,
   ResetOffsetsResponseSchema,
 } from '@fleetmq/gen/client/consumer';
-import { hasLevel, idleMembersLevel, requireLevel, sessionTimeoutLevel } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { assertAccepted, assertCommitted } from '@fleetmq/rpc';
 import { peerHost } from '@fleetmq/security';
@@ -74,10 +73,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
       const topicPattern = patternFor(rightsOf(call), request.topicPattern);
       const join = { ...joinFromProto(request, newMemberId()), topicPattern };
       const host = await assigningHostOf(context, request.groupId);
-      // A broker that has just started knows the level only once it can be the coordinator.
-      if (join.sessionTimeoutMs !== undefined) requireLevel(watch.image.cluster.features, sessionTimeoutLevel);
-      const address = listener === 'internal' ? request.clientHost : peerHost(gateCall.connection.address);
-      const clientHost = hasLevel(watch.image.cluster.features, idleMembersLevel) ? address : '';
+      const clientHost = listener === 'internal' ? request.clientHost : peerHost(gateCall.connection.address);
       const answer = await host.call((coordinator, moment) => coordinator.join({ ...join, clientHost }, moment));
       const { memberId, memberEpoch, heartbeatMs } = answer;
       return create(JoinGroupResponseSchema, {

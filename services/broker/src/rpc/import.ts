@@ -1,6 +1,5 @@
 /** ImportService, which gateways forward to a partition's leader, a group's coordinator or any broker. */
 import { type ImportRef, ImportService, type ImportSpace } from '@fleetmq/gen/client/import';
-import { importLevel, requireLevel } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { toOffset } from '@fleetmq/shared';
 import { checkImportedOffsets } from '../domain/import.ts';
@@ -18,7 +17,6 @@ export function importRoutes(context: RpcContext): ServiceRoutes {
   /** Returns the import's ID, once this broker knows as much as the caller. */
   const admit = async (ref: ImportRef | undefined, signal: AbortSignal): Promise<string> => {
     await watch.waitForVersion(Number(ref?.metadataVersion ?? 0), signal);
-    requireLevel(image.cluster.features, importLevel);
     return ref?.importId ?? '';
   };
   return typedRoutes(ImportService, {

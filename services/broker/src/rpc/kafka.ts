@@ -1,7 +1,6 @@
 /** The coordinator calls with which gateways serve Kafka's protocol, on the internal listener only. */
 import type { ServiceImpl } from '@connectrpc/connect';
 import { KafkaGroupService, KafkaTransactionService, TransactionPurpose } from '@fleetmq/gen/broker/kafka';
-import { kafkaLevel, kafkaParityLevel, levelOf, type MetadataImage } from '@fleetmq/metadata';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -27,26 +26,9 @@ const purposes: Readonly<Partial<Record<TransactionPurpose, 'open' | 'write' | '
   [TransactionPurpose.END]: 'end',
 };
 
-/**
- * A gateway serves Kafka clients only at this level, so a broker that has not seen it is lagging. The error
- * must be retriable, because clients treat UNSUPPORTED_VERSION as fatal.
- */
-function assertLevel(
-  { cluster }: Pick<MetadataImage, 'cluster'>,
-  { name, level }: { readonly name: string; readonly level: number } = kafkaLevel,
-): void {
-  if (levelOf(cluster.features, name) >= level) return;
-  throw new DomainError('NOT_AVAILABLE', `this broker's metadata has not reached ${name} ${level}`, {
-    retryAfterMs: 50,
-  });
-}
-
 export function kafkaGroupRoutes(context: RpcContext): ServiceRoutes {
-  const { groups, groupTransactions, barriers, matcher, image } = context;
-  const hostOf = (groupId: string): Promise<GroupHost> => {
-    assertLevel(image);
-    return groups.hostOf(groupId, 'internal');
-  };
+  const { groups, groupTransactions, barriers, matcher } = context;
+  const hostOf = (groupId: string): Promise<GroupHost> => groups.hostOf(groupId, 'internal');
   return typedRoutes(KafkaGroupService, {
     async joinClassicGroup(request, { signal }) {
       const join = {
@@ -92,7 +74,6 @@ export function kafkaGroupRoutes(context: RpcContext): ServiceRoutes {
         { ...request, memberId: '', memberEpoch: 0 },
         kafkaPosition,
       );
-      if (all.some(({ kafkaOffset }) => kafkaOffset !== undefined)) assertLevel(image, kafkaParityLevel);
       const caller = { ...classicCallerFromProto(request), classicOnly: request.classicOnly };
       const host = await hostOf(request.groupId);
       const results = await perAllowedTopic(rightsOf(call), 'READ', all, (offsets) => {
@@ -133,9 +114,8 @@ type ParityCalls = Pick<
 >;
 
 /** The calls that need `kafkaParityLevel`. */
-function parityCalls({ groups, matcher, image }: RpcContext): ParityCalls {
+function parityCalls({ groups, matcher }: RpcContext): ParityCalls {
   const hostOf = (groupId: string): Promise<GroupHost> => {
-    assertLevel(image, kafkaParityLevel);
     return groups.hostOf(groupId, 'internal');
   };
   return {
@@ -184,10 +164,9 @@ function parityCalls({ groups, matcher, image }: RpcContext): ParityCalls {
   };
 }
 
-export function kafkaTransactionRoutes({ transactions, image }: RpcContext): ServiceRoutes {
+export function kafkaTransactionRoutes({ transactions }: RpcContext): ServiceRoutes {
   return typedRoutes(KafkaTransactionService, {
     resolveTransaction(request, { signal }) {
-      assertLevel(image);
       const purpose = purposes[request.purpose];
       if (purpose === undefined) throw new DomainError('INVALID_REQUEST', `invalid purpose ${request.purpose}`);
       return transactions.resolve({ ...request, purpose }, { listener: 'internal', signal });

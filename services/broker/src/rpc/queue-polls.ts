@@ -2,7 +2,6 @@
 
 import { create, toBinary } from '@bufbuild/protobuf';
 import { type PollJobsRequest, PollJobsResponseSchema, type PollQueuesRequest } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, hasLevel, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata';
 import { toErrorResponse } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { DomainError, isDomainError, pollsPerCallMax, type WaitResult } from '@fleetmq/shared';
@@ -28,7 +27,7 @@ const responseBytesMax = 3 * 1_048_576;
 export async function pollOne(context: RpcContext, request: PollJobsRequest, waiting: Waiting): Promise<WaitResult> {
   const { queues, listener, clock } = context;
   const { queue } = request;
-  const poll = pollFromProto(context, request);
+  const poll = pollFromProto(request);
   const runner = await queues.runnerOf(queue, listener);
   const arrivedAtMs = clock.monotonicMs();
   let leasedAtMs = arrivedAtMs;
@@ -84,7 +83,7 @@ function admit(
 ): QueuePoll | DomainError {
   try {
     rights.require('READ', 'topic', request.queue);
-    const poll = pollFromProto(context, request);
+    const poll = pollFromProto(request);
     if (isOverQuota && poll.reports.length === 0)
       return new DomainError('LIMIT_EXCEEDED', 'the caller is over its consume quota');
     const runner = context.queues.running(request.queue);
@@ -97,15 +96,9 @@ function admit(
   }
 }
 
-/** The result does not wait. Throws INVALID_REQUEST or UNSUPPORTED_VERSION. */
-function pollFromProto({ image }: RpcContext, request: PollJobsRequest): Poll {
-  const { features } = image.cluster;
-  const reports = reportsFromProto(
-    request,
-    hasLevel(features, applicationsLevel),
-    hasLevel(features, jobOptionsLevel),
-    hasLevel(features, jobUpdatesLevel),
-  );
+/** The result does not wait. Throws INVALID_REQUEST. */
+function pollFromProto(request: PollJobsRequest): Poll {
+  const reports = reportsFromProto(request);
   return {
     workerId: request.workerId,
     requestId: request.requestId,

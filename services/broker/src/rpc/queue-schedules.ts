@@ -2,17 +2,16 @@
 
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { QueueService } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, compareText, jobOptionsLevel, requireLevel } from '@fleetmq/metadata';
+import { compareText } from '@fleetmq/metadata';
 import type { QueueRunner } from '../shell/queues/queue-runner.ts';
 import { scheduleFromProto, scheduleToProto } from '../wire/queue-schedules.ts';
 import type { RpcContext } from './context.ts';
 
 type ScheduleCalls = Pick<ServiceImpl<typeof QueueService>, 'setSchedule' | 'listSchedules' | 'deleteSchedule'>;
 
-export function scheduleCalls({ queues, listener, image }: RpcContext): ScheduleCalls {
+export function scheduleCalls({ queues, listener }: RpcContext): ScheduleCalls {
   const committed = async <Response>(name: string, decide: (runner: QueueRunner) => Response): Promise<Response> => {
     const runner = await queues.runnerOf(name, listener);
-    requireLevel(image.cluster.features, { ...applicationsLevel, what: 'a schedule' });
     const response = decide(runner);
     runner.scheduler.wake();
     await runner.commit();
@@ -21,8 +20,6 @@ export function scheduleCalls({ queues, listener, image }: RpcContext): Schedule
   return {
     setSchedule: ({ queue, schedule }) =>
       committed(queue, (runner) => {
-        if (schedule?.skipIfPending)
-          requireLevel(image.cluster.features, { ...jobOptionsLevel, what: 'skipIfPending' });
         return {
           schedule: scheduleToProto(runner.queue.timetable.set(scheduleFromProto(schedule), runner.moment().wallMs)),
         };

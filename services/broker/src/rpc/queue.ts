@@ -26,7 +26,7 @@ import {
   type SubjectJobId,
   type Wait,
 } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, hasLevel, isQueue, jobOptionsLevel, removalLevel, requireLevel } from '@fleetmq/metadata';
+import { isQueue } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { type DropWatch, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
@@ -75,7 +75,7 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
   const { queues, listener, image, latest, localId, assertServing } = context;
   const drops = watchDrops(context, 'worker');
   const change = async (
-    action: 'retry' | 'discard' | 'cancel',
+    action: 'retry' | 'cancel',
     request: RetryJobsRequest | DiscardJobsRequest,
     signal: AbortSignal,
     keys: KeySelection | 'all' = 'all',
@@ -114,7 +114,6 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
       },
       retryJobs: (request, { signal }) => change('retry', request, signal),
       async drainQueue({ queue, delayed, ends }) {
-        requireLevel(image.cluster.features, { ...applicationsLevel, what: 'draining a queue' });
         const drained = await drainQueue(
           await queues.runnerOf(queue, listener),
           delayed,
@@ -133,19 +132,14 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
       discardJobs(request, call) {
         if (request.allDead) rightsOf(call).require('DELETE', 'topic', request.queue);
         const keys = requireJobKeys(call, 'DELETE', request.queue);
-        return change(
-          hasLevel(image.cluster.features, applicationsLevel) ? 'cancel' : 'discard',
-          request,
-          call.signal,
-          keys,
-        );
+        return change('cancel', request, call.signal, keys);
       },
     },
   );
 }
 
 async function eraseJobs(
-  { queues, listener, image, latest, clock, timers, auditErasure, brokers }: RpcContext,
+  { queues, listener, latest, clock, timers, auditErasure, brokers }: RpcContext,
   request: EraseJobsRequest,
   call: CallValues & { readonly signal: AbortSignal },
 ): Promise<MessageInitShape<typeof EraseJobsResponseSchema>> {
@@ -155,7 +149,6 @@ async function eraseJobs(
   // The search must include the partitions that have just been added.
   await latest.reach();
   const runner = await queues.runnerOf(queue, listener);
-  requireLevel(image.cluster.features, removalLevel);
   const erasure = { selector, wireSelector: request.selector, validateOnly, cursor, signal: call.signal };
   const progress = await new ErasureStep(runner, { ...erasure, brokers, clock, timers }).run();
   const outcome = {
@@ -239,19 +232,17 @@ function listCall({ queues, listener, latest }: RpcContext): RawCall {
   };
 }
 
-function getCall({ queues, listener, image }: RpcContext): RawCall {
+function getCall({ queues, listener }: RpcContext): RawCall {
   return async (bytes, call) => {
     const { queue, job, jobId, subjectJob, checkDuplicate: checks } = decode(GetJobRequestSchema, bytes);
     const keys = requireJobKeys(call, 'READ', queue);
     if ([job, jobId, subjectJob].filter(Boolean).length !== 1)
       throw new DomainError('INVALID_REQUEST', 'set either job or job_id, or else subject_job');
     const runner = await queues.runnerOf(queue, listener);
-    requireLevel(image.cluster.features, { ...applicationsLevel, what: 'following a job' });
     const [endUser, position] = [endUserOf(call), job && positionFromProto(job)];
     const id = subjectJob === undefined ? jobId : scopedIdOf(subjectJob, call);
     const { signal } = call;
     if (checks) {
-      requireLevel(image.cluster.features, { ...jobOptionsLevel, what: 'check_duplicate' });
       if (position === undefined) throw new DomainError('INVALID_REQUEST', 'check_duplicate needs job');
       if (endUser !== undefined)
         return duplicateResponse(await new OwnJobs(runner, keys, signal).isDuplicate(position));

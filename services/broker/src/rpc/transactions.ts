@@ -18,7 +18,6 @@ import {
   type ProducerService,
 } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
-import { hasLevel, namedTransactionsLevel } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, errorNumber, formatTopicPartition, type TopicId } from '@fleetmq/shared';
@@ -40,13 +39,7 @@ type TransactionCalls = Pick<
 /** The highest epoch for a producer without a transactional ID. A producer that has reached it gets a new ID. */
 const producerEpochMax = 32_767;
 
-export function transactionCalls({
-  transactions,
-  producerIds,
-  listener,
-  assertServing,
-  image,
-}: RpcContext): TransactionCalls {
+export function transactionCalls({ transactions, producerIds, listener, assertServing }: RpcContext): TransactionCalls {
   return {
     async initTransaction(request, call) {
       assertServing();
@@ -58,8 +51,7 @@ export function transactionCalls({
       if (transactionalId === '') {
         return create(InitTransactionResponseSchema, { producerId: newProducerId, producerEpoch: 0 });
       }
-      const storesCaller = hasLevel(image.cluster.features, namedTransactionsLevel);
-      const callerHash = storesCaller ? callerHashOf(rightsOf(call), request.clientId) : undefined;
+      const callerHash = callerHashOf(rightsOf(call), request.clientId);
       const init = { ...initFromProto(request, newProducerId), callerHash };
       const identity = await transactions.init(init, { listener, signal: call.signal });
       return create(InitTransactionResponseSchema, identity);

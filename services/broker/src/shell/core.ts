@@ -5,16 +5,7 @@
  */
 
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
-import {
-  endpointOf,
-  groupedReplicationLevel,
-  hasLevel,
-  type MetadataEvent,
-  type MetadataImage,
-  removalLevel,
-  transactionsTopic,
-  trimmedRecordsLevel,
-} from '@fleetmq/metadata';
+import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
@@ -268,7 +259,6 @@ function createReplicator(
     localId: config.node.id,
     limits: linkLimits(config),
     metadataVersion: () => watch.version,
-    mayGroup: () => hasLevel(watch.image.cluster.features, groupedReplicationLevel),
     catchUpBytesPerSecond: config.replica['catch-up-bytes-per-second'],
     moveLimitOf: (replica, followerId) => moveLimit(watch.image, replica, followerId as BrokerId),
     addressOf: (brokerId) => followerAddress(watch.image, brokerId),
@@ -410,12 +400,9 @@ function createMaintenance(
     codecs: nodeCodecs,
     removableEnd,
     removalLagMs: (replica) =>
-      hasLevel(image.cluster.features, removalLevel)
-        ? removalLagMs(replica.topic, replica.config, { isOn: backup.isOn, retentionMs: config.backup['retention-ms'] })
-        : undefined,
+      removalLagMs(replica.topic, replica.config, { isOn: backup.isOn, retentionMs: config.backup['retention-ms'] }),
     scrubJournal: () => journal.scrub(),
     journalRemains,
-    removesTrimmed: () => hasLevel(image.cluster.features, trimmedRecordsLevel),
   });
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }

@@ -2,7 +2,6 @@
  * Builds the objects that handle requests: the producer, the fetcher, the replication receiver and the coordinators.
  */
 
-import { hasLevel, kafkaParityLevel } from '@fleetmq/metadata';
 import { defaultBatchLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { withReserve } from '@fleetmq/security';
@@ -82,7 +81,6 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
       createTopic: () => handlers.transactions.createTopic(),
     }),
     sequencer: new Sequencer({ codecs: nodeCodecs, checksum, timers }),
-    canStoreAppendTime: () => hasLevel(watch.image.cluster.features, kafkaParityLevel),
     bulkWrites: new BulkWrites(timers),
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
     schemas: new SchemaEnforcer(watch.image, options.schemaChecker),

@@ -147,7 +147,7 @@ export async function createBrokerNode(
   const links = linkControllers(config, ports, opened);
   const buffers = createBuffers(config, ports, opened);
   const deletionGuard = new DeletionGuard(disk, logger);
-  const { journal, logDisk } = await openBrokerJournal(config, { ...ports, disk }, links.watch.image);
+  const { journal, logDisk } = await openBrokerJournal(config, { ...ports, disk });
   const onStateChange = (state: LinkState): void => listener?.onLinkState(state);
   const core = createCore({
     conditions,
@@ -288,7 +288,7 @@ function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: A
   const shared = { controllers, transportOf, clock, timers, random, logger, localControllerId };
   const mode = { isOpen: config.security.mode === 'open', onSecuredData: ports.onSecuredData };
   const watch = opened.use(
-    new MetadataWatch({ ...shared, ...mode, watcher: `broker-${config.node.id}`, locksImage: true }),
+    new MetadataWatch({ ...shared, ...mode, watcher: `broker-${config.node.id}`, servesClients: true }),
   );
   const known = () => watch.controllers;
   const calls = new ControllerCalls({ ...shared, known, leaderId: () => watch.leaderId });

@@ -28,6 +28,7 @@ import {
   MetadataImage,
   type PartitionImage,
   type PartitionMove,
+  supportedFeatures,
   type TopicImage,
 } from '@fleetmq/metadata';
 import { endpointFromProto, eventToProto, partitionToProto, snapshotToProto } from '@fleetmq/metadata/wire';
@@ -70,7 +71,7 @@ export class TestController implements AsyncDisposable {
     controller.#apply([
       {
         kind: 'cluster-changed',
-        cluster: { ...emptyCluster, clusterId },
+        cluster: { ...emptyCluster, clusterId, features: supportedFeatures },
       },
     ]);
     await controller.#listen();
@@ -80,11 +81,6 @@ export class TestController implements AsyncDisposable {
   get address(): string {
     const { host, port } = (this.#server as RpcServer).address;
     return `${host}:${port}`;
-  }
-
-  setLevel(level: number): void {
-    const features = new Map([['metadata.version', level]]);
-    this.#apply([{ kind: 'cluster-changed', cluster: { ...this.image.cluster, features } }]);
   }
 
   /** Creates a topic whose partitions all have these replicas, with the first as the leader. */

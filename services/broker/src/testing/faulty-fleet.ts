@@ -4,13 +4,16 @@ import { BatchBuilder, joinFrame, sealFrame } from '@fleetmq/record';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './faulty-disk.ts';
-import { TestFleet } from './fleet.ts';
+import { TestFleet, withoutJournal } from './fleet.ts';
 import { record } from './one-broker.ts';
 
 export const topicPartition = { topic: 'faulty', partition: 0 };
 
 export async function fleetWithFaults(ids: readonly number[]): Promise<{ fleet: TestFleet; disk: FaultyDisk }> {
-  const fleet = await TestFleet.start(ids.filter((id) => id !== 1));
+  const fleet = await TestFleet.start(
+    ids.filter((id) => id !== 1),
+    withoutJournal,
+  );
   const disk = new FaultyDisk();
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   fleet.controller.createTopic('faulty', ids);

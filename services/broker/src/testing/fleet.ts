@@ -23,7 +23,11 @@ interface Options {
   readonly logger?: Logger;
   /** The default of 1 s suits tests that wait for the ISR to shrink. Others need a time that a busy machine cannot reach. */
   readonly lagTimeMaxMs?: number;
+  readonly skipsJournal?: boolean;
 }
+
+/** For tests that damage a segment or make its writes fail. Every append then goes straight to its segment. */
+export const withoutJournal: Options = { skipsJournal: true };
 
 export class TestFleet implements AsyncDisposable {
   readonly controller: TestController;
@@ -80,6 +84,7 @@ export class TestFleet implements AsyncDisposable {
       controllers: this.controller.address,
       broker: { 'drain-ms': 2_000 },
       replica: { 'lag-time-max-ms': this.#options.lagTimeMaxMs ?? 1_000 },
+      journal: this.#options.skipsJournal ? { 'write-bytes': 0 } : {},
       groups: {},
       transactions: {},
       limits: {},

@@ -29,7 +29,6 @@ import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import {
   DomainError,
   fieldTag,
-  jobDelayMaxMs,
   jobProgressBytesMax,
   jobResultBytesMax,
   jobStackBytesMax,
@@ -70,9 +69,7 @@ export interface Polled {
   readonly deadReports: readonly number[];
   readonly cancelled: readonly JobPosition[];
   readonly keepsResults: boolean;
-  readonly hasLongDelays?: boolean;
   readonly allowsPrefetch?: boolean;
-  readonly hasJobUpdates?: boolean;
   readonly readyCount?: number | undefined;
   readonly hasSuspects?: boolean;
 }
@@ -124,16 +121,8 @@ export function positionFromProto({ partition, offset }: Pick<PositionMessage, '
   return { partition, offset: toOffset(offset) };
 }
 
-/**
- * Checks the whole request, so that none of it is applied if a part is invalid. Stack traces and postponements can be stored
- * only if the cluster `isUpgraded`.
- */
-export function reportsFromProto(
-  { workerId, requestId, reports, maxJobs }: PollJobsRequest,
-  isUpgraded: boolean,
-  hasLongDelays = false,
-  hasJobUpdates = false,
-): JobReport[] {
+/** Checks the whole request, so that none of it is applied if a part is invalid. */
+export function reportsFromProto({ workerId, requestId, reports, maxJobs }: PollJobsRequest): JobReport[] {
   const idBytes = Buffer.byteLength(workerId);
   if (idBytes < 1 || idBytes > workerIdBytesMax)
     refuse(`worker_id has ${idBytes} bytes; 1 to ${workerIdBytesMax} are allowed`);
@@ -156,37 +145,34 @@ export function reportsFromProto(
       value,
     } = report;
     const retryAfterMs = durationFromProto(retryAfter, 'retry_after');
-    if ((retryAfterMs ?? 0) > (hasLongDelays ? longJobDelayMaxMs : jobDelayMaxMs))
-      refuse(`retry_after of ${retryAfterMs} ms is longer than ${hasLongDelays ? 366 : 30} days`);
+    if ((retryAfterMs ?? 0) > longJobDelayMaxMs) refuse(`retry_after of ${retryAfterMs} ms is longer than 366 days`);
     if (progress !== '' && Buffer.byteLength(progress) > jobProgressBytesMax)
       refuse(`progress has ${Buffer.byteLength(progress)} bytes; the limit is ${jobProgressBytesMax}`);
     const named = outcomes[outcome] ?? refuse(`invalid job outcome ${outcome}`);
     if (!(jitter >= 0 && jitter <= 1)) refuse(`jitter is ${jitter}; expected 0 to 1`);
-    if (value !== undefined) assertUpdatable(value, named, hasJobUpdates);
+    if (value !== undefined) assertUpdatable(value, named);
     // Refusing the report would make a completed job run again.
     const isTooLarge = (result?.length ?? 0) > jobResultBytesMax;
     return {
       partition,
       offset: toOffset(offset),
       leaseRequestId,
-      outcome: named === 'failed' && postponed && isUpgraded ? 'postponed' : named,
+      outcome: named === 'failed' && postponed ? 'postponed' : named,
       error: isTooLarge ? `it has ${result?.length} bytes, and the limit is ${jobResultBytesMax}` : error,
       retryAfterMs,
       jitter,
       progress,
-      stack: isUpgraded && stack !== '' ? Buffer.from(stack).toString('utf8', 0, jobStackBytesMax) : '',
+      stack: stack && Buffer.from(stack).toString('utf8', 0, jobStackBytesMax),
       // The request's memory may be reused.
       result: result === undefined || isTooLarge ? undefined : new Uint8Array(result),
       update: value && { value: new Uint8Array(value), requestId },
-      holdsQueue: report.holdQueue && hasJobUpdates,
+      holdsQueue: report.holdQueue,
       ranToEnd: report.ranToEnd,
     };
   });
 }
 
-function assertUpdatable(value: Uint8Array, outcome: JobReport['outcome'], hasJobUpdates: boolean): void {
-  if (!hasJobUpdates)
-    throw new DomainError('UNSUPPORTED_VERSION', "updating a job's value requires metadata.version 21");
+function assertUpdatable(value: Uint8Array, outcome: JobReport['outcome']): void {
   if (outcome !== 'running') refuse('only a RUNNING report can have a value');
   if (value.length > updatedValueBytesMax)
     refuse(`value has ${value.length} bytes; the limit is ${updatedValueBytesMax}`);
@@ -273,9 +259,9 @@ export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 
   writer.varintField(PollJobsResponseField.keepsResults, Number(keepsResults));
   for (const job of cancelled) writer.bytesField(PollJobsResponseField.cancelledJobs, positionWriter(job).finish());
   for (const index of deadReports) writer.varint(fieldTag(PollJobsResponseField.deadReports, wireVarint)).varint(index);
-  writer.varintField(PollJobsResponseField.hasLongDelays, Number(polled.hasLongDelays === true));
+  writer.varintField(PollJobsResponseField.hasLongDelays, 1);
   writer.varintField(PollJobsResponseField.allowsPrefetch, Number(polled.allowsPrefetch === true));
-  writer.varintField(PollJobsResponseField.hasJobUpdates, Number(polled.hasJobUpdates === true));
+  writer.varintField(PollJobsResponseField.hasJobUpdates, 1);
   writer.varintField(PollJobsResponseField.coordinatorId, coordinatorId);
   if (waitedMs > 0) writeTime(writer, PollJobsResponseField.waited, waitedMs);
   if (polled.readyCount !== undefined)

@@ -1,6 +1,6 @@
 /**
  * The layout that replication requests and responses share: the first item of a group is the message itself, and the
- * others are entries of its `more` field. A group of one is therefore what a broker below metadata.version 18 expects.
+ * others are entries of its `more` field.
  */
 import {
   DomainError,

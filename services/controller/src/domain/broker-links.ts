@@ -16,7 +16,7 @@ import { withFailedLog } from './elect.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { MinInsync } from './min-insync.ts';
 import { type FailedLogs, handOvers, type MayLead } from './planning/balance.ts';
-import { type MetadataView, metadataLevel } from './view.ts';
+import type { MetadataView } from './view.ts';
 
 interface Report extends Pick<Heartbeat, 'brokerEpoch' | 'lostPeers'> {
   readonly atMs: number;
@@ -77,7 +77,7 @@ export class BrokerLinks {
   ): Replacement[] {
     // A peer that has died is fenced within a session, so a longer loss is a fault of the network.
     const isLost = (id: BrokerId): boolean => this.isCut(view, [brokerId, id], nowMs, this.#sessionTimeoutMs);
-    if (metadataLevel(view) < 5 || ![...this.#reports.keys()].some(isLost)) return [];
+    if (![...this.#reports.keys()].some(isLost)) return [];
     const minimum = new MinInsync(view);
     return view.partitionsOfBroker(brokerId).flatMap((now) => {
       // Only a partition that cannot commit has eligible replicas.

@@ -1,146 +1,79 @@
 /**
- * Decides which `metadata.version` a command needs. A controller stops at a log entry that it cannot decode, even one
- * that the others then reject, so `Proposals` checks every command here before it enters the log. `applyCommand`
- * repeats the check, for dry runs and for entries that release 0.2.0 wrote without it.
+ * Decides which `metadata.version` a command needs. A controller stops at a log entry that it cannot decode, and one of the
+ * previous release rejects a command that is beyond the level in use, so `Proposals` checks every command here before it enters
+ * the log.
  *
- * A new command or kind of security entry does not compile until it has a level here. A new field needs one too,
- * unless every controller ignores it below that level. A new topic setting states its level in `topicSettings`.
+ * A new command does not compile until it has a level here. A new field, kind of security entry or topic setting needs one too,
+ * unless every controller ignores it below that level.
  */
 
-import {
-  borrowingLevel,
-  demotionLevel,
-  type FeatureLevels,
-  formerPasswordsLevel,
-  importIdOf,
-  importLevel,
-  importPositionsLevel,
-  invitationOriginLevel,
-  kafkaAclsLevel,
-  kafkaOperations,
-  partitionAclsLevel,
-  requireLevel,
-  type SecurityEntry,
-  schemasLevel,
-  serversLevel,
-  sha512Level,
-  subjectRevocationLevel,
-  tieringLevel,
-  topicSettingLevel,
-} from '@fleetmq/metadata';
-import { queuesTopic, unreachable } from '@fleetmq/shared';
-import type { AdjustReassignment, AlterServers, MetadataCommand } from './commands.ts';
+import { type FeatureLevels, requireLevel, segmentGranularity, segmentMarker, servedLevel } from '@fleetmq/metadata';
+import { unreachable } from '@fleetmq/shared';
+import type { AlterConfig, MetadataCommand } from './commands.ts';
+import { granularityLevel } from './planning/plan-migration.ts';
 
-interface Requirement {
-  readonly level: number;
-  /** The subject of the error message. */
-  readonly what: string;
-}
+/** The level from which Kafka's topic settings, of which `segmentMarker` is one, can be stored. */
+const markerLevel = 13;
 
-const securityEntryLevels: Readonly<Record<SecurityEntry['kind'], number>> = {
-  acl: 6,
-  user: 6,
-  quota: 6,
-  'token-key': 6,
-  revocation: 6,
-  'subject-revocation': subjectRevocationLevel.level,
-};
-
-/** Throws UNSUPPORTED_VERSION if the command needs a higher level than the cluster uses. */
+/** Throws if the command needs a higher level than the cluster uses. See `requireLevel`. */
 export function requireCommandLevel(inUse: FeatureLevels, command: MetadataCommand): void {
-  for (const requirement of requirementsOf(command)) requireLevel(inUse, { name: 'metadata.version', ...requirement });
+  requireLevel(inUse, { name: 'metadata.version', level: levelToPropose(command), what: command.kind });
 }
 
-function requirementsOf(command: MetadataCommand): readonly Requirement[] {
+/** Releases 0.1.0 and 0.2.0 logged commands that they then rejected for their level, so a replay must reject them too. */
+export function requireLoggedLevel(inUse: FeatureLevels, command: MetadataCommand): void {
+  requireLevel(inUse, { name: 'metadata.version', level: levelToApply(command), what: command.kind });
+}
+
+/**
+ * Below `servedLevel`, the log takes only the migration's commands, and those that keep the brokers of the previous release
+ * working until then.
+ */
+function levelToPropose(command: MetadataCommand): number {
   switch (command.kind) {
     case 'register-broker':
     case 'fence-broker':
     case 'unfence-broker':
     case 'unregister-broker':
     case 'drain-broker':
-    case 'delete-topic':
-    case 'add-partitions':
     case 'change-isr':
     case 'elect-leader':
     case 'allocate-producer-ids':
     case 'set-cluster-id':
     case 'set-features':
-      return [];
-    case 'create-topic':
-      return [
-        ...settingRequirements(command.config),
-        ...when(command.restoreId !== undefined, 10, 'a restore'),
-        ...(importIdOf(command) === undefined ? [] : [importLevel]),
-        ...when(command.name === queuesTopic, 11, 'a queue'),
-        ...when(command.chosenReplicas !== undefined, serversLevel.level, 'recording the choice of replicas'),
-      ];
-    case 'finish-restore':
-      return [command.imported === undefined ? { level: 10, what: 'a restore' } : importPositionsLevel];
-    case 'alter-remote-log':
-      return [
-        tieringLevel,
-        ...(command.remote.spans.some(({ producerIdShift }) => producerIdShift !== undefined) ? [borrowingLevel] : []),
-      ];
-    case 'alter-servers':
-    case 'adjust-reassignment':
-      return serverRequirements(command);
-    case 'demote-broker':
-      return [demotionLevel];
-    case 'alter-schemas':
-      return [schemasLevel, ...when(command.lastVersion !== undefined, 14, 'restoring the numbers of deleted schemas')];
-    case 'alter-config':
-      return [
-        ...settingRequirements(command.set),
-        ...when(command.expectedVersion !== undefined, 2, 'a conditional change of the cluster settings'),
-      ];
-    case 'start-reassignment':
-      return [
-        { level: 2, what: 'reassigning replicas' },
-        ...when(command.bytesPerSecondMax !== undefined, 3, 'throttling a reassignment'),
-        ...when(command.chosenBy !== undefined, serversLevel.level, 'recording the choice of replicas'),
-      ];
-    case 'cancel-reassignment':
-      return [{ level: 2, what: 'canceling a reassignment' }];
+      return 1;
     case 'elect-proven':
-      return [{ level: 3, what: 'electing a leader after log recovery' }];
     case 'fail-replica':
-      return [
-        { level: 3, what: 'reporting a failed replica' },
-        ...when(command.alsoFailed.length > 0, 5, 'skipping failed replicas in an election'),
-      ];
-    case 'elect-unclean':
-      return [{ level: 5, what: 'an unclean election' }];
+      return 5;
+    case 'alter-config':
+      return configLevel(command);
+    case 'create-topic':
+    case 'delete-topic':
+    case 'add-partitions':
+    case 'finish-restore':
+    case 'alter-remote-log':
+    case 'alter-servers':
+    case 'alter-schemas':
     case 'alter-security':
-      return [
-        { level: 6, what: 'changing users, ACLs or quotas' },
-        ...command.put.map(({ kind }) => ({ level: securityEntryLevels[kind], what: `storing a ${kind} entry` })),
-        ...(command.put.some((entry) => entry.kind === 'user' && entry.former) ? [formerPasswordsLevel] : []),
-        ...(command.put.some((entry) => entry.kind === 'user' && entry.sha512) ? [sha512Level] : []),
-        ...(command.put.some((entry) => entry.kind === 'acl' && entry.partitions) ? [partitionAclsLevel] : []),
-        ...command.put.flatMap((entry) =>
-          entry.kind === 'acl'
-            ? when(kafkaOperations.has(entry.operation), kafkaAclsLevel.level, `the operation ${entry.operation}`)
-            : [],
-        ),
-      ];
+    case 'demote-broker':
+    case 'elect-unclean':
+    case 'start-reassignment':
+    case 'adjust-reassignment':
+    case 'cancel-reassignment':
+      return servedLevel.level;
     default:
       return unreachable(command);
   }
 }
 
-function serverRequirements(command: AlterServers | AdjustReassignment): Requirement[] {
-  const hasOrigins =
-    command.kind === 'alter-servers' && command.registry.invitations.some(({ origin }) => origin !== undefined);
-  return [serversLevel, ...when(hasOrigins, invitationOriginLevel.level, "recording an invitation's creator")];
+function configLevel({ topicId, set }: AlterConfig): number {
+  if (topicId === undefined || set.size !== 1) return servedLevel.level;
+  if (set.has(segmentMarker[0])) return markerLevel;
+  return set.has(segmentGranularity[0]) ? granularityLevel : servedLevel.level;
 }
 
-function when(applies: boolean, level: number, what: string): readonly Requirement[] {
-  return applies ? [{ level, what }] : [];
-}
-
-function settingRequirements(config: ReadonlyMap<string, string>): readonly Requirement[] {
-  return Array.from(config, ([name, value]) => ({
-    level: topicSettingLevel(name, value),
-    what: `the setting ${name}=${value}`,
-  }));
+function levelToApply(command: MetadataCommand): number {
+  if (command.kind === 'alter-security') return 6;
+  if (command.kind === 'fail-replica' || command.kind === 'elect-proven') return 3;
+  return command.kind === 'start-reassignment' && command.bytesPerSecondMax !== undefined ? 3 : 1;
 }

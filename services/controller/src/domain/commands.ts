@@ -245,7 +245,7 @@ export interface FailReplica extends BrokerLife {
   readonly partition: PartitionId;
   /** The log is intact and can resume in a new leader epoch. */
   readonly needsNewEpoch: boolean;
-  /** Other replicas that are known to be unfit too, so none is elected. Empty below metadata.version 5. */
+  /** Other replicas that are known to be unfit too, so none is elected. */
   readonly alsoFailed: readonly BrokerId[];
 }
 

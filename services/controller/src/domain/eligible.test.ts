@@ -182,7 +182,7 @@ describe('eligible replicas', () => {
     machine.fence(2);
     assert.equal(shape(machine.partition), '1: 1');
     assert.equal(machine.image.broker(id(1))?.cleanStart, undefined);
-    assert.equal(prove(machine, 1), 'UNSUPPORTED_VERSION');
+    assert.equal(prove(machine, 1), 'NOT_AVAILABLE');
   });
 });
 

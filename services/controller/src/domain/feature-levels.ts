@@ -30,8 +30,6 @@ export interface FeatureReport {
   readonly limitedBy: readonly string[];
   /** Describes what the next level adds. Empty if this node knows of no next level. */
   readonly next: string;
-  /** What the operator should know about a change of the level. */
-  readonly note?: string;
 }
 
 /**

@@ -51,7 +51,6 @@ test('P11: formerly in-sync or eligible replicas lose that status, and the metad
 });
 
 test('invalid unclean elections are refused', () => {
-  assert.throws(() => plan(shrunk({ level: 4 }), 3), { code: 'UNSUPPORTED_VERSION' });
   assert.throws(() => plan(shrunk(), 0), { code: 'INVALID_REQUEST' });
   assert.throws(() => plan(shrunk(), 3, [3]), { code: 'NOT_AVAILABLE' });
   assert.equal(elect(shrunk(), 9), 'INVALID_REQUEST');

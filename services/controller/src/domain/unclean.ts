@@ -6,7 +6,7 @@
  *
  * Source: KIP-460 (election type UNCLEAN).
  */
-import { noBroker, type PartitionImage, requireLevel } from '@fleetmq/metadata';
+import { noBroker, type PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { statesOf } from './apply/apply-brokers.ts';
 import { requirePartition, requirePartitionEpoch } from './apply/apply-partitions.ts';
@@ -29,7 +29,6 @@ export function planUnclean(
 ): ElectUnclean | undefined {
   const { targetId, topicPartition, unsafeLoseRecords = false } = choice;
   if (!unsafeLoseRecords) return undefined;
-  requireLevel(view.cluster.features, { name: 'metadata.version', level: 5, what: 'an unclean election' });
   if (targetId === noBroker) {
     throw new DomainError('INVALID_REQUEST', 'an unclean election must name the broker whose log to keep');
   }

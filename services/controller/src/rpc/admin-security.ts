@@ -6,10 +6,7 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import type { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   compareText,
-  formerPasswordsLevel,
-  hasLevel,
   type QuotaEntry,
-  requireLevel,
   type SecurityEntry,
   type SecurityId,
   type SecurityView,
@@ -23,7 +20,6 @@ import {
   canonicalHost,
   certificateNamedBy,
   checkAcl,
-  hasKafkaRules,
   requireEffective,
   requireMatchableAcl,
   requireMatchableQuota,
@@ -32,7 +28,6 @@ import {
 } from '@fleetmq/security';
 import { type Clock, DomainError } from '@fleetmq/shared';
 import { refuseLockout, type Withdrawal } from '../domain/lockout.ts';
-import { storableUser } from '../domain/storable-user.ts';
 import type { LeaderView } from '../shell/metadata/leader-view.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
 import {
@@ -105,9 +100,8 @@ function userCalls(
       : unchanged();
   return {
     async upsertScramUser(request, { signal }) {
-      const given = userFromProto(request);
-      const { security, cluster } = await leader.confirmed(signal);
-      const user = storableUser(given, cluster.features);
+      const user = userFromProto(request);
+      const { security } = await leader.confirmed(signal);
       const stored = security.get(user);
       if (stored === undefined) {
         requireUnpadded('user name', user.name);
@@ -117,14 +111,11 @@ function userCalls(
       // This may be the retry of a creation whose response was lost.
       if (hasSamePassword(stored, user))
         return { ...(await setAgain(stored, user, signal)), ...inheritedBy(security, user.name) };
-      const remembers = hasLevel(cluster.features, formerPasswordsLevel);
-      return await alter([remembers ? withFormerPasswords(user, stored, 0) : user], [], signal);
+      return await alter([withFormerPasswords(user, stored, 0)], [], signal);
     },
     async rotatePassword(request, { signal }) {
-      const { user: given, keepMs } = rotationFromProto(request);
-      const { security, cluster } = await leader.confirmed(signal);
-      requireLevel(cluster.features, formerPasswordsLevel);
-      const user = storableUser(given, cluster.features);
+      const { user, keepMs } = rotationFromProto(request);
+      const { security } = await leader.confirmed(signal);
       const stored = existingUser(security, user.name);
       if (!hasSameSalt(stored, user)) {
         const text = `keeping the previous password needs the user's current salt and its ${stored.iterations} iterations, which a client can read only in secured mode`;
@@ -158,11 +149,11 @@ export function securityCalls(options: SecurityCallsOptions): UserCalls & Securi
     async createAcls({ acls, confirmLockout }, { signal }) {
       const rules = aclsFromProto(acls);
       // The state machine cannot check this, because the logs of earlier releases contain such rules.
-      await leader.plan({ signal, validateOnly: false }, ({ security, cluster }) => {
+      await leader.plan({ signal, validateOnly: false }, ({ security }) => {
         for (const rule of rules) {
           if (security.has(securityKey(rule))) continue;
           requireMatchableAcl(rule, (name) => hasUser(security, name));
-          requireEffective(cluster.features, rule, isUser(security, rule.principal));
+          requireEffective(rule, isUser(security, rule.principal));
         }
       });
       return await withdraw({ addedRules: rules }, confirmLockout, signal);
@@ -185,7 +176,7 @@ export function securityCalls(options: SecurityCallsOptions): UserCalls & Securi
       const certificate = isUser(image.security, principal) ? undefined : certificateNamedBy(principal);
       const identity = certificate ?? { principal, distinguishedName: '' };
       const subject = { ...identity, groups: request.groups, host: canonicalHost(host) ?? '' };
-      const index = new AclIndex(image.security.list('acl'), hasKafkaRules(image));
+      const index = new AclIndex(image.security.list('acl'));
       const denied = partitions.find((partition) => !index.decide(subject, { ...access, partition }).allowed);
       const { allowed, decidedBy } = index.decide(subject, { ...access, partition: denied ?? partitions[0] });
       return { allowed, ...(decidedBy !== undefined && { decidedBy: toWireGrant(decidedBy) }) };

@@ -2,12 +2,11 @@
 
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { backupHistoryLevel, hasLevel, type MetadataImage, securityKey } from '@fleetmq/metadata';
+import { type MetadataImage, securityKey } from '@fleetmq/metadata';
 import { schemaFromProto, securityEntryFromProto } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { requireTopicByName } from '../domain/planning/plan.ts';
 import { planAddSchemas } from '../domain/planning/plan-schemas.ts';
-import { storableUser } from '../domain/storable-user.ts';
 import type { CapacityGuard } from '../shell/metadata/capacity-guard.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
@@ -30,7 +29,7 @@ export function restoreCalls({ image, proposals, capacity, topics }: RestoreCall
       if (restoreId === '') throw new DomainError('INVALID_REQUEST', 'restore_id is required');
       const put = request.security
         .map(securityEntryFromProto)
-        .map((each) => (each.kind === 'user' ? storableUser(each, image().cluster.features) : each))
+        .map((each) => (each.kind === 'user' ? { ...each, version: 0 } : each))
         .filter((each) => !image().security.has(securityKey(each)));
       const other = put.find(({ kind }) => kind !== 'user' && kind !== 'acl' && kind !== 'quota');
       if (other !== undefined) throw new DomainError('INVALID_REQUEST', `a restore cannot add a ${other.kind} entry`);
@@ -46,12 +45,11 @@ export function restoreCalls({ image, proposals, capacity, topics }: RestoreCall
           call,
         );
       }
-      const keepsNumbers = hasLevel(image().cluster.features, backupHistoryLevel);
       for (const { name, schemas, lastSchemaVersion: lastVersion } of request.newTopics) {
         const topic = requireTopicByName(image(), name);
-        const hasDeleted = keepsNumbers && lastVersion > (schemas.at(-1)?.version ?? 0);
+        const hasDeleted = lastVersion > (schemas.at(-1)?.version ?? 0);
         if ((schemas.length === 0 && !hasDeleted) || topic.lastSchemaVersion !== undefined) continue;
-        const command = planAddSchemas(image(), topic, schemas.map(schemaFromProto));
+        const command = planAddSchemas(topic, schemas.map(schemaFromProto));
         await capacity.propose(hasDeleted ? { ...command, lastVersion } : command, signal);
       }
       return { metadataVersion: BigInt(image().version) };

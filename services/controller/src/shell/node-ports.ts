@@ -18,8 +18,8 @@ export interface NodePorts {
   readonly onFatal: (error: unknown) => void;
   /** Called once, with advice, if a leader's message shows that the data directory was wiped or is an old copy. */
   readonly onStaleDirectory?: ((error: DomainError) => void) | undefined;
-  /** Called once if the node runs in open mode and finds that the cluster is secured. It must then be stopped. */
-  readonly onSecuredData?: ((error: DomainError) => void) | undefined;
+  /** Called once if the data needs `security.confirm-open` or `data.confirm-migration`. The node must then be stopped. */
+  readonly onNeedsConsent?: ((error: DomainError) => void) | undefined;
   /** See `ServiceContext`. */
   readonly dataLoss?: AbortController | undefined;
   /** See `ServiceContext`. */

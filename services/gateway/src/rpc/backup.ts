@@ -2,7 +2,7 @@
 import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { BackupService } from '@fleetmq/gen/client/backup';
-import { backupCoordinatorOf, backupLevel, hasLevel, removalLevel, requireLevel } from '@fleetmq/metadata';
+import { backupCoordinatorOf } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
@@ -15,7 +15,6 @@ const noBrokerText = 'no broker is in service';
 export function backupRoutes(upstreams: Upstreams): ServiceRoutes {
   const { method } = BackupService;
   const choose = (): Leader | undefined => {
-    requireLevel(upstreams.image.cluster.features, backupLevel);
     return leaderOf(upstreams.image, backupCoordinatorOf(upstreams.image.brokers())?.brokerId ?? 0);
   };
   const forward =
@@ -35,13 +34,7 @@ export function backupRoutes(upstreams: Upstreams): ServiceRoutes {
   return typedRoutes(BackupService, {
     async getBackupStatus(request, call) {
       const { image } = upstreams;
-      const isSupported = hasLevel(image.cluster.features, backupLevel);
-      const { responses } = await askBrokers(upstreams, method.getBackupStatus, request, call).catch(
-        (error: unknown) => {
-          if (isSupported) throw error;
-          return { responses: [] };
-        },
-      );
+      const { responses } = await askBrokers(upstreams, method.getBackupStatus, request, call);
       const configured = responses.filter(({ url }) => url !== '');
       const coordinatorId = backupCoordinatorOf(image.brokers())?.brokerId ?? 0;
       const own = configured.find((response) => response.coordinatorId === coordinatorId);
@@ -56,10 +49,7 @@ export function backupRoutes(upstreams: Upstreams): ServiceRoutes {
     planRestore: forward(method.planRestore),
     startRestore: forward(method.startRestore),
     getRestore: forward(method.getRestore),
-    getErasureStatus(request, call) {
-      requireLevel(upstreams.image.cluster.features, removalLevel);
-      return forward(method.getErasureStatus)(request, call);
-    },
+    getErasureStatus: forward(method.getErasureStatus),
     async *verifyBackup(request, call) {
       const coordinator = choose();
       if (coordinator === undefined) throw new DomainError('NOT_AVAILABLE', noBrokerText, { retryAfterMs: 500 });

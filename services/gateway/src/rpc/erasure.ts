@@ -1,6 +1,5 @@
 /** ErasureService: forwards each call to the partition's leader. */
 import { ErasureService } from '@fleetmq/gen/client/erasure';
-import { removalLevel, requireLevel } from '@fleetmq/metadata';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { GatewayNode } from '../shell/node.ts';
 import { callPartitionLeader } from '../shell/routing/broker-calls.ts';
@@ -12,7 +11,6 @@ export function erasureRoutes({ upstreams }: GatewayNode): ServiceRoutes {
     const target = decodeRequest(method.input, request).topicPartition ?? { topic: '', partition: 0 };
     const location = upstreams.locate(target);
     if (location.kind === 'missing') throw location.error;
-    requireLevel(upstreams.image.cluster.features, removalLevel);
     return callPartitionLeader(upstreams, { method, request, target }, context);
   };
   return serviceRoutes(ErasureService, { eraseSelected }, {});

@@ -2,7 +2,7 @@
 import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { type AppendImportRequest, ImportService } from '@fleetmq/gen/client/import';
-import { hasLevel, importLevel, largeRecordsLevel, requireLevel, topicSettings } from '@fleetmq/metadata';
+import { topicSettings } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import type { GatewayNode } from '../shell/node.ts';
 import { type CallContext, callPartitionLeader } from '../shell/routing/broker-calls.ts';
@@ -21,7 +21,6 @@ export function importRoutes({ upstreams, watch, ports, config }: GatewayNode): 
     context: CallContext,
   ) => {
     await watch.waitForVersion(Number(ref?.metadataVersion ?? 0), context.signal);
-    requireLevel(upstreams.image.cluster.features, importLevel);
     if (topicPartition === undefined) return await callCoordinator(upstreams, method, request, context, ports.random);
     const location = upstreams.locate(topicPartition);
     if (location.kind === 'missing') throw location.error;
@@ -45,7 +44,7 @@ export function importRoutes({ upstreams, watch, ports, config }: GatewayNode): 
   return typedRoutes(ImportService, {
     listImports: async (request, call) => ({
       ...(await forward(method.listImports)(request, call)),
-      largeRecordBytes: hasLevel(upstreams.image.cluster.features, largeRecordsLevel) ? largeRecordBytes : 0,
+      largeRecordBytes,
     }),
     createImportTopic: forward(method.createImportTopic),
     syncImport: forward(method.syncImport),

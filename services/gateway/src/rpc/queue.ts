@@ -2,7 +2,7 @@
 
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, queuesLevel, readVersion, removalLevel, requireLevel } from '@fleetmq/metadata';
+import { readVersion } from '@fleetmq/metadata';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf, rightsOf } from '@fleetmq/security/gate';
 import { type BrokerId, DomainError, readUint53, type WireReader } from '@fleetmq/shared';
@@ -17,8 +17,6 @@ import { readPolls, readQueueRequest } from '../wire/queue.ts';
 import type { ConsumerDeps } from './consumer.ts';
 
 const shareDeadlineMs = 35_000;
-const lookups = { ...applicationsLevel, what: 'following a job' };
-const schedules = { ...applicationsLevel, what: 'a schedule' };
 
 export function queueRoutes({
   upstreams,
@@ -28,17 +26,14 @@ export function queueRoutes({
   const { method } = QueueService;
   const byKey: DescMethod[] = [method.getJob, method.awaitJobs, method.discardJobs];
   const drops = watchWorkers({ upstreams, random });
-  const forward =
-    (call: DescMethod, level: Parameters<typeof requireLevel>[1] = queuesLevel) =>
-    (request: Uint8Array, context: RawContext) => {
-      requireLevel(upstreams.image.cluster.features, level);
-      const { queue, workerId, mayWait } = readQueueRequest(call.input, request);
-      if (call === method.pollJobs) drops.noteWorker(context, queue, workerId);
-      const endUser = byKey.includes(call) && endUserOf(context);
-      if (endUser) return endUserJobs.serve(endUser, call, request, context);
-      const send = (inner: MessageContext) => callCoordinator(upstreams, call, request, inner, random, queue);
-      return mayWait ? untilDraining(context, send) : send(context);
-    };
+  const forward = (call: DescMethod) => (request: Uint8Array, context: RawContext) => {
+    const { queue, workerId, mayWait } = readQueueRequest(call.input, request);
+    if (call === method.pollJobs) drops.noteWorker(context, queue, workerId);
+    const endUser = byKey.includes(call) && endUserOf(context);
+    if (endUser) return endUserJobs.serve(endUser, call, request, context);
+    const send = (inner: MessageContext) => callCoordinator(upstreams, call, request, inner, random, queue);
+    return mayWait ? untilDraining(context, send) : send(context);
+  };
   return serviceRoutes(
     QueueService,
     {
@@ -55,14 +50,14 @@ export function queueRoutes({
       listJobs: forward(method.listJobs),
       retryJobs: forward(method.retryJobs),
       discardJobs: forward(method.discardJobs),
-      drainQueue: forward(method.drainQueue, { ...applicationsLevel, what: 'draining a queue' }),
+      drainQueue: forward(method.drainQueue),
       forgetJobIds: forward(method.forgetJobIds),
-      eraseJobs: forward(method.eraseJobs, removalLevel),
-      getJob: forward(method.getJob, lookups),
-      awaitJobs: forward(method.awaitJobs, lookups),
-      setSchedule: forward(method.setSchedule, schedules),
-      listSchedules: forward(method.listSchedules, schedules),
-      deleteSchedule: forward(method.deleteSchedule, schedules),
+      eraseJobs: forward(method.eraseJobs),
+      getJob: forward(method.getJob),
+      awaitJobs: forward(method.awaitJobs),
+      setSchedule: forward(method.setSchedule),
+      listSchedules: forward(method.listSchedules),
+      deleteSchedule: forward(method.deleteSchedule),
       shareWaits: (request, context) =>
         untilDraining(context, (inner) => callNamedBroker(upstreams, method.shareWaits, request, inner)),
     },

@@ -203,7 +203,7 @@ function linkControllers(
   const watch = new MetadataWatch({
     ...toControllers,
     watcher: 'gateway',
-    locksImage: true,
+    servesClients: true,
     onOtherCluster,
     isOpen: config.security.mode === 'open',
     onSecuredData,

@@ -4,7 +4,13 @@
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { type BrokerState, emptyCluster, type MetadataEvent, MetadataImage } from '@fleetmq/metadata';
+import {
+  type BrokerState,
+  emptyCluster,
+  type MetadataEvent,
+  MetadataImage,
+  supportedFeatures,
+} from '@fleetmq/metadata';
 import { snapshotToProto } from '@fleetmq/metadata/wire';
 import { type RpcServer, type ServiceRoutes, serviceRoutes, startRpcServer } from '@fleetmq/rpc';
 import type { BrokerId, MetadataVersion, TopicId } from '@fleetmq/shared';
@@ -42,7 +48,7 @@ export class FakeCluster implements AsyncDisposable {
     cluster.publish(
       {
         kind: 'cluster-changed',
-        cluster: { ...emptyCluster, clusterId: 'fake' },
+        cluster: { ...emptyCluster, clusterId: 'fake', features: supportedFeatures },
       },
       ...[...cluster.brokers.values()].map((broker) => brokerEvent(broker)),
     );

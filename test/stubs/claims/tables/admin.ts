@@ -423,7 +423,7 @@ export const rows = [
   ),
   atGateway(
     'ImportBatch.records',
-    "At most 100,000 records and 4,128,768 bytes before compression, whatever the topic's max.message.bytes. From metadata.version 24, an uncompressed batch may be larger.",
+    "At most 100,000 records and 4,128,768 bytes before compression, whatever the topic's max.message.bytes. An uncompressed batch may be larger.",
     async (rpc) => {
       const withRecords = (count) => importBatch(rpc, new Array(count).fill({}), count);
       assert.equal(await codeOf(withRecords(100_000)), 'OK');

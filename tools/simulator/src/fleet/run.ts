@@ -239,7 +239,7 @@ class FleetRun {
   }
 
   instrumentQueues(seed: StorageSeed | undefined): Disposable | undefined {
-    return seed && instrumentQueues(this.world, seed, this.#controllerInvariants.reference, this.#brokers.seats);
+    return seed && instrumentQueues(this.world, seed, this.#brokers.seats);
   }
 
   #newWorld(seed: FleetWorld['seed'], print: FleetRunOptions['print']): FleetWorld {

@@ -137,7 +137,7 @@ export interface FleetSeed extends ControllersSeed {
   readonly subscribesByPattern: boolean;
   /** An operator resets the group's offsets while it is empty, unless its members transform records. */
   readonly resetsOffsets: boolean;
-  /** The cluster starts at this `metadata.version`, and an operator tries to upgrade it this long into the load. */
+  /** The cluster starts at this `metadata.version` and migrates, and an operator tries to raise the level further this long into the load. */
   readonly upgrade: { readonly fromLevel: number; readonly afterMs: number } | undefined;
   /** The brokers' memory budget leaves each cache only its minimum, which is 64 KiB for all queues together. */
   readonly hasSmallCaches?: boolean;
@@ -279,7 +279,7 @@ export function fleetSeed(seed: number): FleetSeed {
   };
 }
 
-/** A quarter of the seeds start without grouped replication. The rest of a seed does not depend on this. */
+/** A quarter of the seeds start with a migration. The rest of a seed does not depend on this. */
 function upgradeOf(seed: number): FleetSeed['upgrade'] {
   const random = seededRandom(seed ^ 0x1e7e1);
   return random.next() < 0.25 ? { fromLevel: 17, afterMs: random.next() * 60_000 } : undefined;
@@ -428,8 +428,6 @@ export function backup(seed: number): FleetSeedPart & { readonly backup: BackupS
       restoreFrom: restoreSources[seed % restoreSources.length] as RestoreSource,
       trial: historyTrials[seed % historyTrials.length],
     },
-    // The clusters that restore the backup would otherwise start at the lower level too.
-    upgrade: undefined,
     faultsMs: 40_000,
     sendEveryMs: pick(400, 1_000),
     logSegmentBytes: 4_096,

@@ -1,23 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MessageGroup } from '@fleetmq/broker/sim';
+import { Proposals } from '@fleetmq/controller/sim';
 import { runFleet } from './run.ts';
-import { unchanged } from './seed.ts';
+import { smallFleet } from './seed.ts';
 
-test('brokers group their replication messages only once the cluster has been upgraded to level 18', async (t) => {
-  const { mock } = t.mock.method(MessageGroup.prototype, 'take');
-  for (const [afterMs, isUpgraded] of [
-    [3_600_000, false],
-    [2_000, true],
-  ] as const) {
-    const fixed = {
-      ...unchanged,
-      fleetFaults: ['transfer'] as const,
-      faultsMs: 6_000,
-      upgrade: { fromLevel: 17, afterMs },
-    };
-    const { failure } = await runFleet({ seed: 1, fixed });
-    assert.equal(failure, undefined, JSON.stringify(failure));
-    assert.equal(mock.callCount() > 0, isUpgraded);
-  }
+test('a cluster that starts at an old level migrates before it serves, and is then upgraded under load', async (t) => {
+  const { mock } = t.mock.method(Proposals.prototype, 'submit');
+  const fixed = {
+    ...smallFleet,
+    fleetFaults: ['transfer'] as const,
+    faultsMs: 6_000,
+    upgrade: { fromLevel: 5, afterMs: 2_000 },
+  };
+  const { failure } = await runFleet({ seed: 1, fixed });
+  assert.equal(failure, undefined, JSON.stringify(failure));
+  const raises = mock.calls.map((call) => call.arguments[0]).filter(({ kind }) => kind === 'set-features');
+  assert.deepEqual([...new Set(raises.map(({ levels }) => levels.get('metadata.version')))], [16, 20, 24, 25]);
 });

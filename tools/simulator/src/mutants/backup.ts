@@ -57,8 +57,6 @@ export const briefly = (changed: Partial<BackupSeed>): FleetSeedPart => ({
   partitions: 1,
   faultsMs: 2_000,
   faultEveryMs: 300,
-  // A trial's clusters would stay at the lower level.
-  upgrade: undefined,
   backup: { ...backup, ...changed },
 });
 

@@ -1,4 +1,4 @@
-/** Mutants of thinning, priorities and the other rules that need metadata.version 20. */
+/** Mutants of thinning, priorities and the other options of jobs. */
 import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
 import { JobProgress } from '@fleetmq/client/sim';
 import { type Job, Queue, QueueCoordinator, type QueueMoment, UnfinishedRuns } from '@fleetmq/coordinator';

@@ -60,7 +60,7 @@ export const queueParkingMutants: readonly FleetMutant[] = [
   },
   {
     name: 'parked-jobs-stop-the-reading',
-    about: 'the limits on delayed and dead jobs still apply at metadata.version 21',
+    about: 'a queue stops reading once many jobs are delayed or dead',
     caughtBy: 'parked jobs hold up no other job',
     ...parkedInMemory,
     apply: () =>

@@ -1,5 +1,5 @@
-/** Mutants of change records, evicted results, spilled IDs, and the other rules of metadata.version 22 and 23. */
-import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
+/** Mutants of change records, evicted results, and spilled IDs. */
+import { QueuePeers } from '@fleetmq/broker/sim';
 import {
   Countdowns,
   cursorsSlot,
@@ -35,14 +35,6 @@ const wrongClock = { fixed: wrongClockSeed, script: retryUnderWrongClock };
 
 export const queueStorageMutants: readonly FleetMutant[] = [
   {
-    name: 'changes-stored-below-their-level',
-    about: 'change records are written at metadata.version 21, whose brokers cannot read them',
-    caughtBy: 'a queue stores nothing of level 22 below it',
-    ...scripted({}, 4_000, { upgrade: { fromLevel: 21, afterMs: 3_000 } }),
-    apply: () =>
-      method(QueueRunner.prototype, 'moment').withAnswer((moment) => ({ ...moment, hasChangeRecords: true })),
-  },
-  {
     name: 'incomplete-pages-not-read',
     about: 'a queue is opened without reading the pages that changed after the replay had evicted them',
     caughtBy: { crash: /a queue was opened before its incomplete pages were read/ },
@@ -76,15 +68,14 @@ export const queueStorageMutants: readonly FleetMutant[] = [
     caughtBy: 'a duplicate stays one when its original is removed',
     ...removed,
     apply: () =>
-      method(Queue.prototype, 'remove').withArguments(([job, moment]) => [job, { ...moment, hasChangeRecords: false }]),
+      method(Queue.prototype, 'remove').withArguments(([job, moment]) => [job, { ...moment, endOffsets: [] }]),
   },
   {
     name: 'expiry-frees-the-id-at-once',
     about: 'a dead job that expires frees its ID for its unread duplicates',
     caughtBy: 'a duplicate stays one when its original is removed',
     ...removed,
-    apply: () =>
-      method(Queue.prototype, 'advance').withArguments(([moment]) => [{ ...moment, hasChangeRecords: false }]),
+    apply: () => method(Queue.prototype, 'advance').withArguments(([moment]) => [{ ...moment, endOffsets: [] }]),
   },
   {
     name: 'evicted-results-not-found',

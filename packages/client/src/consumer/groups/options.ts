@@ -10,7 +10,7 @@ import { checkReading, type ReaderOptions, readingRules } from '../options.ts';
 
 /** The options of a group consumer. Pass exactly one of `topic` and `topics`. */
 export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
-  /** The group's name, 1 to 249 characters long, or up to 1,024 bytes from `metadata.version` 24. Kafka: `group.id`. */
+  /** The group's name, of 1 to 1,024 bytes. Kafka: `group.id`. */
   readonly group: string;
   /** Subscribes to one topic. */
   readonly topic?: string;

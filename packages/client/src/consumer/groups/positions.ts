@@ -3,7 +3,7 @@
  * has not started the topic. Anything added since the group subscribed is read from the beginning: a new partition, a
  * topic that was created later, or a topic that was deleted and recreated.
  *
- * The coordinator reports which partitions are new. Below metadata.version 7 it does not know all of them, so the
+ * The coordinator reports which partitions are new. It may not know all of them in a group that an old release has stored, so the
  * member adds what it can infer from the group's offsets and what it has seen itself.
  */
 import type { CallBounds } from '../../options/call-bounds.ts';

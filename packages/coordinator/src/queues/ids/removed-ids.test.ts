@@ -17,7 +17,7 @@ const removals = {
 
 for (const [name, [settings, ...steps]] of Object.entries(removals)) {
   test(`an unread job stays a duplicate of one that is ${name}, but a later job gets the ID`, () => {
-    const here = new Evicting({ hasChangeRecords: true, deduplicationMs: 0, ...settings });
+    const here = new Evicting({ deduplicationMs: 0, ...settings });
     const addedMs = here.timeMs;
     here.add({ id: 'a' });
     for (let n = 1; n < 10; n++) here.add({ delay: '99999999' });
@@ -37,7 +37,7 @@ for (const [name, [settings, ...steps]] of Object.entries(removals)) {
 }
 
 test('a removed job leaves nothing once its backlog has been read', () => {
-  const here = new Evicting({ hasChangeRecords: true });
+  const here = new Evicting();
   here.add({ id: 'a' });
   here.endOffsets = [2];
   remove(here);

@@ -4,7 +4,7 @@
  * at that moment has been read. Its ID applies only to that backlog, which is described by end offsets. Comparing times instead
  * could drop a job that was added just after the removal.
  *
- * This needs metadata.version 22. cancelled-ids.ts does the same for cancellations, and also works for unread jobs. But its
+ * cancelled-ids.ts does the same for cancellations, and also works for unread jobs. But its
  * entries stay in memory, whereas these are evicted with their pages.
  */
 import type { JobIndex } from '../scheduling/job-index.ts';
@@ -43,7 +43,7 @@ export function removeJob(job: Job, table: JobTable, index: JobIndex, moment: Qu
   const ends = endOffsets.map((end) => (expiryMs <= wallMs ? Number.POSITIVE_INFINITY : end));
   const freedMs = Math.min(expiryMs, ends.every(Number.isFinite) ? wallMs + skewMs : wallMs);
   const hasBacklog = ends.some((end, partition) => table.mayBeRead({ partition, offset: end - 1 }));
-  if (job.id === '' || !hasBacklog || !moment.hasChangeRecords) {
+  if (job.id === '' || !hasBacklog) {
     index.delete(job);
     return;
   }

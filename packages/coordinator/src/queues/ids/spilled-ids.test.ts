@@ -10,8 +10,7 @@ import { hashOf } from './id-block.ts';
 import { IdFilter, probesOf } from './id-filter.ts';
 
 const dayMs = 86_400_000;
-const spilling = (settings = {}, limits = {}) =>
-  new Evicting({ hasChangeRecords: true, hasSpilledIds: true, deduplicationMs: dayMs, ...settings }, limits);
+const spilling = (settings = {}, limits = {}) => new Evicting({ deduplicationMs: dayMs, ...settings }, limits);
 const isTaken = (here, id) => here.run(here.queue.operations.withId(id, here.moment)) !== undefined;
 const windowsOf = (here) => here.queue.losses.windows(here.moment);
 
@@ -135,16 +134,6 @@ test('an ID takes under 4 bytes, also after a failover, and a new one is rarely 
     assert.ok(here.loadCount < 250, `${here.loadCount} loads`);
     assert.deepEqual(windowsOf(here), { keptIdsMs: undefined, keptResultsMs: undefined });
   }
-});
-
-test('nothing is spilled, and no loss is stored, below metadata.version 23', () => {
-  const here = spilling({ hasSpilledIds: false }, { memoryBytes: 100_000 });
-  work(here, 12_800);
-  assert.ok(windowsOf(here).keptIdsMs < 1_000);
-  assert.deepEqual(
-    here.log.filter(({ value }) => value?.[0] === 0 && value[1] > 7),
-    [],
-  );
 });
 
 test('at its limit, a queue has every ID of the time that it reports, also after a failover', () => {

@@ -63,7 +63,6 @@ interface AttemptParts {
   readonly values: UpdatedValues;
   readonly tally: Tally;
   readonly limits: QueueLimits;
-  readonly hasJobUpdates: () => boolean;
   readonly onEvent: OnEvent;
   /** Called when a job's progress is dropped because the queue's limit for progress has been reached. */
   readonly onProgressDropped: () => void;
@@ -135,18 +134,15 @@ export class Attempts {
     heap.push(job);
     if (progress === '') return;
     const others = this.#index.progressLength - (lease.progress?.length ?? 0);
-    const fits = others + progress.length <= this.#extraTextMax;
+    const fits = others + progress.length <= this.#progressLengthMax;
     lease.progress = fits ? progress : '';
     this.#index.progressLength = others + lease.progress.length;
     if (!fits) this.#parts.onProgressDropped();
   }
 
-  /**
-   * How many characters the progress of all running jobs may take. The same limit applies to stack traces below metadata.version
-   * 21.
-   */
-  get #extraTextMax(): number {
-    return (keptShare(this.#parts.limits) * this.#parts.limits.textMax) / 4;
+  /** How many characters the progress of all running jobs may take. */
+  get #progressLengthMax(): number {
+    return keptShare(this.#parts.limits) * this.#parts.limits.progressLengthMax;
   }
 
   #complete(job: Job, { result, error }: JobReport, moment: QueueMoment): void {
@@ -232,7 +228,7 @@ export class Attempts {
   }
 
   #markDead(job: Job, wallMs: number, stack = ''): void {
-    if (this.#parts.hasJobUpdates() || this.#index.stackLength < this.#extraTextMax) job.stack = stack;
+    job.stack = stack;
     this.#parts.onEvent('dead', job);
     job.state = jobState.dead;
     job.dueMs = wallMs;

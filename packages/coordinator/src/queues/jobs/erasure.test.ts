@@ -3,12 +3,11 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { bytes } from '../../testing/queue-harness.ts';
-import { isVersioned } from '../storage/stored-slots.ts';
 import { eraseJob, isErasable, removableTombstones } from './erasure.ts';
 import { UnfinishedRuns, unfinishedRunsOf } from './unfinished-runs.ts';
 
 const keepResultsMs = 3_600_000;
-const keeping = () => new Evicting({ hasChangeRecords: true, keepResultsMs });
+const keeping = () => new Evicting({ keepResultsMs });
 const ownerOf = (user) => ({ keyText: `${user}/key`, subject: user });
 const fieldsOf = (here, offset, user) => {
   return { partition: 0, offset, key: 0, id: '', addedMs: here.timeMs, dueMs: 0, error: '', ...ownerOf(user) };
@@ -105,14 +104,4 @@ test("a cancelled unread job's record stays for as long as its result would, and
   assert.deepEqual(removable(), []);
   here.pass(keepResultsMs);
   assert.deepEqual(removable(), [3]);
-});
-
-test('a result with a subject, even an empty one, cannot be restored below metadata.version 22', () => {
-  for (const owner of [undefined, { subject: '' }]) {
-    const here = keeping();
-    here.add({ owner });
-    here.report(here.lease()[0], 'completed');
-    here.store();
-    assert.equal(liveValues(here).some(isVersioned), owner !== undefined);
-  }
 });

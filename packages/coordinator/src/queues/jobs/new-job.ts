@@ -33,12 +33,6 @@ export interface JobRecord {
 }
 
 export interface JobRules {
-  /** Whether the cluster is at metadata.version 20. */
-  readonly hasJobOptions?: boolean;
-  /** Whether it is at metadata.version 21. */
-  readonly hasJobUpdates?: boolean;
-  /** Whether it is at metadata.version 22. */
-  readonly hasChangeRecords?: boolean;
   readonly priorityLevels?: number | undefined;
   /** The setting `queue.order`, unless it is the default. */
   readonly order?: 'added' | undefined;
@@ -66,11 +60,11 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   const options: JobOptions = {};
   for (const header of headers) {
     if (header.key === jobDelayHeader) {
-      readTiming(textOf(header.value, 20), timing, rules);
+      readTiming(textOf(header.value, 20), timing);
     } else if (header.key === jobIdHeader) {
       id = textOf(header.value, jobIdBytesMax);
       if (id === '') error = `invalid header ${jobIdHeader}: expected 1 to ${jobIdBytesMax} bytes of UTF-8`;
-    } else if (rules.hasJobOptions) {
+    } else {
       const expected = readOption(header, options, rules);
       if (expected !== undefined) error = `invalid header ${header.key}: expected ${expected}`;
     }
@@ -84,11 +78,10 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   const scoped = id === '' ? undefined : headers.find((header) => header.key === scopedIdHeader);
   if (scoped !== undefined) id = textOf(scoped.value, jobIdBytesMax) || id;
   const { delayMs, atMs } = timing;
-  const [maxMs, days] = rules.hasJobOptions ? [longJobDelayMaxMs, 366] : [jobDelayMaxMs, 30];
-  if (atMs !== undefined && atMs > addedMs + maxMs + clockSkewMs)
-    error = `invalid header ${jobDelayHeader}: expected ${jobDueTimePrefix} and milliseconds since 1970, up to ${days} days ahead`;
-  if (delayMs !== undefined && delayMs > maxMs)
-    error = `invalid header ${jobDelayHeader}: expected decimal digits, from 0 to ${maxMs} (${days} days)`;
+  if (atMs !== undefined && atMs > addedMs + longJobDelayMaxMs + clockSkewMs)
+    error = `invalid header ${jobDelayHeader}: expected ${jobDueTimePrefix} and milliseconds since 1970, up to 366 days ahead`;
+  if (delayMs !== undefined && delayMs > longJobDelayMaxMs)
+    error = `invalid header ${jobDelayHeader}: expected decimal digits, from 0 to ${longJobDelayMaxMs} (366 days)`;
   // A job that is dead from the start loses its ID here. Otherwise it could be dropped as a duplicate, which would hide its
   // error.
   if (options.ifPending && error !== '') id = '';
@@ -99,19 +92,16 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   const isImplied = intent?.source === 'exact' && intent.timeMs === dueMs;
   if (intent !== undefined && !isImplied && intent.timeMs < intentMaxMs) options.intent = intent;
   if (rules.order === 'added' && dueMs !== 0) options.keepsOffset = true;
-  if (rules.hasChangeRecords && atMs === undefined && dueMs !== 0) options.hasDelay = true;
+  if (atMs === undefined && dueMs !== 0) options.hasDelay = true;
   return Object.assign(job, options);
 }
 
-/**
- * Reads one delay header. An intended time (`~MS`), or a due time that the cluster cannot use yet, needs a second header with a
- * delay. Until that follows, the delay counts as invalid.
- */
-function readTiming(text: string, timing: Timing, { hasJobUpdates }: JobRules): void {
+/** Reads one delay header. An intended time (`~MS`) needs a second header with a delay. Until that follows, the delay counts as invalid. */
+function readTiming(text: string, timing: Timing): void {
   const isDueTime = text.startsWith(jobDueTimePrefix);
   if (isDueTime || text.startsWith(jobIntendedTimePrefix))
     timing.intent = { timeMs: numberOf(text.slice(1)), source: isDueTime ? 'exact' : 'sender' };
-  if (isDueTime && hasJobUpdates) timing.atMs = timing.intent?.timeMs;
+  if (isDueTime) timing.atMs = timing.intent?.timeMs;
   else timing.delayMs = numberOf(text);
 }
 
@@ -138,8 +128,7 @@ function dueMsOf(addedMs: number, delayMs: number | undefined, atMs: number | un
  * If the header is a job option, this sets it in `options`. If its value is invalid, this returns a description of the valid
  * ones.
  */
-function readOption({ key, value }: Header, options: JobOptions, rules: JobRules): string | undefined {
-  const { priorityLevels, hasJobUpdates } = rules;
+function readOption({ key, value }: Header, options: JobOptions, { priorityLevels }: JobRules): string | undefined {
   if (key === jobPriorityHeader && priorityLevels !== undefined) {
     const priority = numberOf(textOf(value, 20));
     if (priority < 1 || !Number.isFinite(priority)) return `1 to ${priorityLevels}`;
@@ -157,7 +146,7 @@ function readOption({ key, value }: Header, options: JobOptions, rules: JobRules
     const text = textOf(value, 20);
     if (text !== 'keep' && text !== 'replace') return 'keep or replace';
     options.ifPending = text;
-  } else if (key === jobMaxWaitHeader && hasJobUpdates) {
+  } else if (key === jobMaxWaitHeader) {
     options.maxWaitMs = numberOf(textOf(value, 20));
     if (options.maxWaitMs > longJobDelayMaxMs) return `decimal digits, from 0 to ${longJobDelayMaxMs} (366 days)`;
   }

@@ -108,14 +108,13 @@ export class Expiry {
    * Forgets the IDs that exceed the queue's own limits. If `spills` is true, the IDs in pages do not count, because a spill will
    * move them.
    */
-  keepLimits(moment: QueueMoment, resultsBytes: number, spills: boolean): void {
+  keepLimits(resultsBytes: number, spills: boolean): void {
     const { index, spilledIds, losses } = this.#queue;
     const bytesMax = rememberedBytesMax(this.#limits, index.unfinishedBytes + resultsBytes);
-    const countMax = moment.hasJobUpdates ? Number.POSITIVE_INFINITY : this.#limits.rememberedMax;
     const isOver = (): boolean => spilledIds.bytes + (spills ? 0 : index.rememberedBytes) > bytesMax;
     while (spilledIds.oldest !== undefined && isOver()) this.forgetOldestIds();
     this.#owedCount = Math.min(this.#owedCount, index.rememberedCount);
-    const isFull = (): boolean => this.#owedCount > 0 || index.rememberedCount > countMax || isOver();
+    const isFull = (): boolean => this.#owedCount > 0 || isOver();
     this.#removeWhile(index.schedule.remembered, isFull, (job) => {
       losses.add('ids', 1, job.dueMs);
       this.#forget(job);

@@ -38,12 +38,12 @@ export class Tally {
   }
 
   /** Call this about once a second. */
-  sample({ nowMs, hasJobOptions }: QueueMoment): void {
+  sample({ nowMs }: QueueMoment): void {
     const { completed, failed } = this;
     const samples = this.#samples;
     if (nowMs >= (samples.at(-1) as Sample).nowMs + sampleMs) samples.push({ nowMs, completed, failed });
     while ((samples[1]?.nowMs ?? nowMs) <= nowMs - windowMs) samples.shift();
-    if (!hasJobOptions || completed === this.#stored) return;
+    if (completed === this.#stored) return;
     this.#stored = completed;
     this.#slot ??= this.#table.newSlot();
     this.#table.attach(this.#slot, () => attachmentWriter(attachmentKind.tally, 16).varint(completed).finish());

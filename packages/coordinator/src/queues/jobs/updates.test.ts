@@ -1,4 +1,4 @@
-/** The order of due jobs, replacements, and the rules that need metadata.version 21. */
+/** The order of due jobs, replacements, updated values, holds and maximum waits. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { bytes, Harness, offsetsOf } from '../../testing/queue-harness.ts';
@@ -8,8 +8,6 @@ import { jobsFrom, overviewOf } from './overview.ts';
 import { UnfinishedRuns, unfinishedRunsOf } from './unfinished-runs.ts';
 import { updatedValueOf } from './updated-values.ts';
 
-const upgraded = (settings = {}, limits = {}) =>
-  new Harness({ hasJobOptions: true, hasJobUpdates: true, ...settings }, limits);
 const replace = { id: 'a', 'if-pending': 'replace' };
 
 function runAll(here) {
@@ -25,7 +23,7 @@ describe('order', () => {
   test('overdue jobs start by due time, with or without a key or a failover', () => {
     for (const key of [undefined, 'k']) {
       for (const failsOver of [false, true]) {
-        const here = upgraded();
+        const here = new Harness();
         for (const delay of ['300', '100', undefined]) here.add({ key, delay });
         here.pass(200);
         here.add({ key });
@@ -37,15 +35,14 @@ describe('order', () => {
     }
   });
 
-  test('a due time is exact, also before the append, and a level that ignores it uses the delay', () => {
-    const here = upgraded();
+  test('a due time is exact, also before the append', () => {
+    const here = new Harness();
     const nowMs = here.timeMs;
-    const jobWith = (values, rules = here.settings, offset = 0) => {
+    const jobWith = (values, offset = 0) => {
       const headers = values.map((value) => ({ key: 'fleetmq-delay-ms', value: bytes(value) }));
-      return jobOfRecord(0, { offset, key: bytes('k'), headers }, nowMs, rules);
+      return jobOfRecord(0, { offset, key: bytes('k'), headers }, nowMs, here.settings);
     };
     assert.equal(jobWith([`@${nowMs + 2_000}`, '10000']).dueMs, nowMs + 2_000);
-    assert.equal(jobWith([`@${nowMs + 2_000}`, '10000'], { hasJobOptions: true }).dueMs, nowMs + 10_001);
     assert.equal(jobWith([`@${nowMs + 2_000}`, '0']).dueMs, nowMs);
     for (const value of ['@', '@-1', '@1.5', `@${2 * nowMs}`])
       assert.match(jobWith([value]).error, /expected @ and milliseconds/, value);
@@ -60,7 +57,7 @@ describe('order', () => {
   });
 
   test("jobs without a delay keep their order when a leader's clock is behind", () => {
-    const here = upgraded();
+    const here = new Harness();
     here.add({ key: 'k', delay: '5' });
     here.pass(10);
     here.add({ key: 'k' });
@@ -69,7 +66,7 @@ describe('order', () => {
   });
 
   test('a released job stays ahead of a later one whose leader had an earlier clock', () => {
-    const here = upgraded();
+    const here = new Harness();
     here.add({ key: 'k', delay: '5' });
     const addAt = (offset, addedMs) =>
       here.queue.add(jobOfRecord(0, { offset, key: bytes('k'), headers: [] }, addedMs));
@@ -82,7 +79,7 @@ describe('order', () => {
   });
 
   test('a new coordinator starts an overdue job before later ones, although it has not read its backlog', () => {
-    const here = upgraded();
+    const here = new Harness();
     here.add({ delay: '300' });
     here.pass(1_000);
     here.add();
@@ -92,7 +89,7 @@ describe('order', () => {
   });
 
   test('an overdue job waits for the unread jobs that may be due before it, and does not stop the reading', () => {
-    const here = upgraded({}, { runnableMax: 1 });
+    const here = new Harness({}, { runnableMax: 1 });
     here.add({ delay: '300' });
     here.unreadFromMs = [here.timeMs];
     here.pass(1_000);
@@ -106,7 +103,7 @@ describe('order', () => {
 describe('a replaced value never returns', () => {
   test('by retrying a job that was replaced before or after it died', () => {
     for (const diesFirst of [true, false]) {
-      const here = upgraded();
+      const here = new Harness();
       const old = here.add(replace);
       const [receipt] = here.lease();
       if (diesFirst) here.report(receipt, 'rejected');
@@ -119,7 +116,7 @@ describe('a replaced value never returns', () => {
   });
 
   test('by cancelling its replacement before that is read', () => {
-    const here = upgraded();
+    const here = new Harness();
     here.add({ id: 'a' });
     here.queue.cancel({ ...jobOfRecord(0, { offset: 1, headers: [] }, here.timeMs), id: 'a' }, [2]);
     here.add(replace);
@@ -127,7 +124,7 @@ describe('a replaced value never returns', () => {
   });
 
   test('by restoring a backup in which it was running', () => {
-    const [here, restored] = [upgraded(), upgraded()];
+    const [here, restored] = [new Harness(), new Harness()];
     here.add(replace);
     here.lease();
     here.add(replace);
@@ -139,7 +136,7 @@ describe('a replaced value never returns', () => {
 });
 
 test('replacements put a job off by at most its maximum wait, also across failovers', () => {
-  const here = upgraded();
+  const here = new Harness();
   const startMs = here.timeMs;
   const startedMs = [];
   for (let step = 0; step < 25; step++) {
@@ -151,7 +148,6 @@ test('replacements put a job off by at most its maximum wait, also across failov
   }
   assert.deepEqual(startedMs, [1_000, 2_000]);
   assert.match(here.add({ id: 'b', 'max-wait-ms': 5 }).error, /fleetmq-job-max-wait-ms: .* must be replace/);
-  assert.equal(new Harness({ hasJobOptions: true }).add({ 'max-wait-ms': 'x' }).error, '');
 });
 
 test('a postponed job holds the queue until it is due, retried or discarded, also after a failover', () => {
@@ -161,7 +157,7 @@ test('a postponed job holds the queue until it is due, retried or discarded, als
     (here, job) => here.queue.discard(job),
   ];
   for (const end of ends) {
-    const here = upgraded();
+    const here = new Harness();
     for (let count = 0; count < 2; count++) here.add();
     const [receipt] = here.lease(1);
     here.report(receipt, 'postponed', { retryAfterMs: 1_000, holdsQueue: true });
@@ -178,7 +174,7 @@ test('a postponed job holds the queue until it is due, retried or discarded, als
 });
 
 test('only the newest dead jobs are kept, and the others free their IDs', () => {
-  const here = upgraded({ keepDeadCount: 2 });
+  const here = new Harness({ keepDeadCount: 2 });
   for (const id of 'abcd') here.add({ id });
   for (const receipt of here.lease()) here.report(receipt, 'rejected');
   here.pass(0);
@@ -187,7 +183,7 @@ test('only the newest dead jobs are kept, and the others free their IDs', () => 
 });
 
 test("an updated value outlasts attempts, failovers and a late request, and goes only after its job's end is stored", () => {
-  const here = upgraded({}, { loadedBytes: 0 });
+  const here = new Harness({}, { loadedBytes: 0 });
   const job = here.add();
   const storedValue = () => {
     const entry = here.queue.values.get(job);
@@ -213,7 +209,7 @@ test("an updated value outlasts attempts, failovers and a late request, and goes
 });
 
 test('completed jobs are listed newest first, from a cursor that may have expired', () => {
-  const here = upgraded({ keepResultsMs: 1_000 });
+  const here = new Harness({ keepResultsMs: 1_000 });
   for (let count = 0; count < 4; count++) here.add();
   const [first, second, third, fourth] = here.lease();
   here.report(second, 'completed');
@@ -247,7 +243,7 @@ test('runs that are too many for a request are joined, and still cover every job
 
 test('replacing the job that holds the queue, before or after its postponement, does not end the hold', () => {
   for (const isRunning of [true, false]) {
-    const here = upgraded();
+    const here = new Harness();
     const add = () => here.add({ id: 'a', 'if-pending': 'replace' });
     add();
     const [receipt] = here.lease();

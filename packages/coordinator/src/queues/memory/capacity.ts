@@ -55,7 +55,7 @@ export class Capacity {
    */
   get searchesBacklog(): boolean {
     const hasIds = this.#index.ids.size > 0 || !this.#table.evictedIds.isEmpty;
-    return hasIds && this.#moment().hasJobUpdates === true && !this.needsBacklog;
+    return hasIds && !this.needsBacklog;
   }
 
   /** Makes the queue read past its look-ahead, up to and including this job. */
@@ -155,28 +155,13 @@ export class Capacity {
   get readLimit(): string | undefined {
     const reason = this.#isMemoryFull
       ? `the jobs take ${this.#limits.memoryBytes} bytes of memory (see queues.memory-bytes)`
-      : (this.#sharedLimit ?? this.#limitWithoutEviction);
+      : this.#sharedLimit;
     return reason && `${reason}: new jobs are kept but not read until some have run or are discarded`;
   }
 
   get #sharedLimit(): string | undefined {
     if (!this.#memory.isFull) return undefined;
     return "the jobs take their share of the memory that the broker has for all queues (raise its memory limit, or Node's heap)";
-  }
-
-  /**
-   * Below metadata.version 21, a broker of release 0.5.0 may take over. It keeps every job in memory, so its limits still apply.
-   */
-  get #limitWithoutEviction(): string | undefined {
-    if (this.#moment().hasJobUpdates) return undefined;
-    const { delayed, returning, dead, blockedCount } = this.#index.schedule;
-    const { parkedMax, blockedMax, textMax } = this.#limits;
-    const level = 'which is the limit below metadata.version 21';
-    if (returning.reduce((sum, { size }) => sum + size, delayed.size + dead.size) >= parkedMax)
-      return `${parkedMax} jobs are delayed or dead, ${level}`;
-    if (blockedCount >= blockedMax && !this.readsBacklog) return `${blockedMax} jobs wait for their keys, ${level}`;
-    if (this.#index.textLength >= textMax) return `the jobs' errors and IDs have ${textMax} characters, ${level}`;
-    return undefined;
   }
 
   /**

@@ -1,6 +1,6 @@
 /**
  * Records that a memory limit has made the queue forget IDs before `deduplicationMs`, or results before `keepResultsMs`, for as
- * long as that can affect a caller. From metadata.version 23, this is stored as a `fleetmq.storage.v1.QueueLosses`, so that a new
+ * long as that can affect a caller. This is stored as a `fleetmq.storage.v1.QueueLosses`, so that a new
  * coordinator still reports it.
  */
 import { QueueLossesField } from '@fleetmq/gen/fields';
@@ -57,7 +57,7 @@ export class Losses {
       if (keptIdsMs === undefined) this.end('ids');
       if (keptResultsMs === undefined) this.end('results');
     }
-    if (!this.#isChanged || !moment.hasSpilledIds) return;
+    if (!this.#isChanged) return;
     this.#isChanged = false;
     this.#slot ??= this.#table.newSlot();
     this.#table.attach(this.#slot, () =>

@@ -8,7 +8,7 @@ import { MemoryPool } from './memory-pool.ts';
 /** A queue that does what the broker's pager does. */
 class Tenant extends Evicting {
   constructor(pool, settings = {}) {
-    super({ hasChangeRecords: true, ...settings }, { loadedBytes: Infinity });
+    super(settings, { loadedBytes: Infinity });
     this.pool = pool;
   }
 
@@ -140,7 +140,10 @@ test('a backlog is not read further because it is evicted', () => {
 test('a queue whose IDs or results fill its grant forgets the oldest, and keeps reading', () => {
   for (const settings of [{ deduplicationMs: 1e9 }, { deduplicationMs: 0, keepResultsMs: 1e9 }]) {
     const tenant = new Tenant(poolOf({ bytes: 100_000 }), settings);
-    for (let round = 0; round < 200; round++) tenant.work(30);
+    for (let round = 0; round < 200; round++) {
+      tenant.queue.memory.restFromSpilling();
+      tenant.work(30);
+    }
     const { evictedIdCount, results, index } = tenant.queue;
     assert.ok(evictedIdCount + results.evictedCount > 0 && index.rememberedCount + results.index.count > 1_000);
   }

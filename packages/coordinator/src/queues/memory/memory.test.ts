@@ -46,7 +46,7 @@ const states = {
 for (const [name, [optionsOf, afterSlice, laterMs]] of Object.entries(states)) {
   for (const loadedBytes of [0, Infinity]) {
     test(`${name}, ${loadedBytes === 0 ? 'evicted' : 'in memory'}`, async (t) => {
-      const here = new Evicting({ hasChangeRecords: true, hasSpilledIds: true }, { loadedBytes, memoryBytes: 2 ** 26 });
+      const here = new Evicting({}, { loadedBytes, memoryBytes: 2 ** 26 });
       for (let first = 0; first < count; first += sliceJobs) {
         for (let n = first; n < first + sliceJobs; n++) here.add(optionsOf(n));
         afterSlice(here);

@@ -118,20 +118,12 @@ export function sameTimesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLi
   return Math.min(25_000, Math.max(1_000, memoryBytes / 64 / sameTimeBytes));
 }
 
-/** Returns the memory for the summaries of evicted results. From metadata.version 22, this is the only limit on results. */
+/** Returns the memory for the summaries of evicted results, which is the only limit on results. */
 export function evictedResultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): number {
   return memoryBytes / 2;
 }
 
-/** Returns the memory for all results at metadata.version 21, where an older broker that cannot evict them may take over. */
-export function resultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): number {
-  return memoryBytes / 4;
-}
-
-/**
- * Returns the fraction to which a small `memoryBytes` reduces the limit on progress. Below metadata.version 21, it also reduces
- * the limits on results and stack traces.
- */
+/** Returns the fraction to which a small `memoryBytes` reduces the limit on progress. */
 export function keptShare({ memoryBytes = ampleBytes }: QueueLimits): number {
   return Math.min(1, memoryBytes / ampleBytes);
 }

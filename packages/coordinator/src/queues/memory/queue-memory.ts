@@ -55,10 +55,10 @@ export class QueueMemory {
     this.#moment = moment;
   }
 
-  /** The memory that can be evicted. Below metadata.version 21, that is none. */
+  /** The memory that can be evicted. */
   get cachedBytes(): number {
     const { paging, results, spilledIds } = this.#queue;
-    return this.#moment().hasJobUpdates ? paging.bytes + results.index.loadedBytes + spilledIds.loadedBytes : 0;
+    return paging.bytes + results.index.loadedBytes + spilledIds.loadedBytes;
   }
 
   /** The memory that cannot be evicted. */
@@ -81,16 +81,13 @@ export class QueueMemory {
 
   get fitsBacklog(): boolean {
     const { index, paging } = this.#queue;
-    const cachedBytes = this.#moment().hasJobUpdates ? paging.bytes : 0;
-    return index.unfinishedBytes - cachedBytes < this.grant.backlogBytes;
+    return index.unfinishedBytes - paging.bytes < this.grant.backlogBytes;
   }
 
   /** Whether the cache exceeds the queue's own limits. */
   get isOverBudget(): boolean {
     const { paging, results, spilledIds } = this.#queue;
-    const isOver =
-      paging.isOverBudget || spilledIds.isOverBudget || results.index.loadedBytes > resultsShare * paging.bytesMax;
-    return isOver && this.#moment().hasJobUpdates === true;
+    return paging.isOverBudget || spilledIds.isOverBudget || results.index.loadedBytes > resultsShare * paging.bytesMax;
   }
 
   /** Shrinks the cache to the queue's own limits, and to `bytesMax`. Returns the jobs that have left memory. See `Paging.evict`. */
@@ -100,7 +97,6 @@ export class QueueMemory {
     inUse?: ReadonlySet<number | undefined>,
   ): Job[] {
     const { paging, results, spilledIds } = this.#queue;
-    if (!this.#moment().hasJobUpdates) return [];
     spilledIds.evict(pinned);
     const resultsBytes = Math.max(resultsShare * bytesMax, bytesMax - paging.bytes);
     results.evict(pinned, Math.min(resultsBytes, resultsShare * paging.bytesMax));
@@ -145,12 +141,11 @@ export class QueueMemory {
       if (this.#resultsBytes >= idsBytes) results.dropOldest(moment);
       else if (!this.#expiry.forgetOldestIds()) break;
     }
-    this.#expiry.keepLimits(moment, moment.hasJobUpdates ? results.bytes : 0, this.#canSpill);
+    this.#expiry.keepLimits(results.bytes, this.#canSpill);
   }
 
   get #canSpill(): boolean {
-    const { hasSpilledIds, nowMs } = this.#moment();
-    return hasSpilledIds === true && nowMs >= this.#restsUntilMs && this.#queue.index.rememberedCount >= spill.idsMin;
+    return this.#moment().nowMs >= this.#restsUntilMs && this.#queue.index.rememberedCount >= spill.idsMin;
   }
 
   /**
@@ -163,8 +158,7 @@ export class QueueMemory {
   }
 
   get #resultsBytes(): number {
-    const { results } = this.#queue;
-    return this.#moment().hasJobUpdates ? results.index.evictedBytes : results.bytes;
+    return this.#queue.results.index.evictedBytes;
   }
 
   get #idsBytes(): number {
@@ -177,6 +171,6 @@ export class QueueMemory {
    */
   get #pagedIdsBytes(): number {
     const { index, paging } = this.#queue;
-    return Math.max(0, index.rememberedBytes - (this.#moment().hasJobUpdates ? paging.bytes : 0));
+    return Math.max(0, index.rememberedBytes - paging.bytes);
   }
 }

@@ -27,7 +27,7 @@ const campaigns = {
 for (const [name, [settings, optionsOf]] of Object.entries(campaigns)) {
   test(`a due campaign with ${name} takes a few bytes per job, also after a failover`, () => {
     const count = 25_600;
-    const here = new Tight({ hasChangeRecords: true, ...settings }, { memoryBytes: 16_000_000 });
+    const here = new Tight(settings, { memoryBytes: 16_000_000 });
     here.replaysWithClock = true;
     for (let n = 0; n < count; n++) here.add(optionsOf(n));
     here.evict();
@@ -42,7 +42,7 @@ for (const [name, [settings, optionsOf]] of Object.entries(campaigns)) {
 }
 
 test('jobs with keys that an earlier coordinator has read ahead take a few bytes each after a failover', () => {
-  const here = new Evicting({ hasChangeRecords: true });
+  const here = new Evicting();
   for (let n = 0; n < 1_280; n++) here.add({ key: `user-${n}` });
   here.store();
   here.failOver();
@@ -52,7 +52,7 @@ test('jobs with keys that an earlier coordinator has read ahead take a few bytes
 });
 
 test('after a failover, a due campaign is counted as waiting, and an urgent job starts without a load', () => {
-  const here = new Evicting({ hasChangeRecords: true, priorityLevels: 2 });
+  const here = new Evicting({ priorityLevels: 2 });
   for (let n = 0; n < 1_280; n++) here.add({ key: `user-${n}`, delay: String(1 + ((n * 7_919) % 1_000)) });
   here.evict();
   here.timeMs += 2_000;
@@ -64,7 +64,7 @@ test('after a failover, a due campaign is counted as waiting, and an urgent job 
 });
 
 test('an urgent job waits for the evicted job of its key, and for no other', () => {
-  const here = new Tight({ hasChangeRecords: true, priorityLevels: 2 });
+  const here = new Tight({ priorityLevels: 2 });
   for (let n = 0; n < 1_280; n++) here.add({ key: `user-${n}`, delay: '1000' });
   here.pass(2_000);
   here.add({ key: 'user-700', priority: 1 });
@@ -78,7 +78,7 @@ test('an urgent job waits for the evicted job of its key, and for no other', () 
 });
 
 test("a job does not wait for the pages of its key's later jobs, although those have earlier jobs of a lower priority", () => {
-  const here = new Tight({ hasChangeRecords: true, priorityLevels: 2 });
+  const here = new Tight({ priorityLevels: 2 });
   for (let n = 0; n < 1_280; n++)
     here.add({ key: `user-${n % 128}`, delay: String(n % 2 ? 1 : 10 + n), priority: 1 + (n % 2) });
   here.pass(2_000);
@@ -102,7 +102,7 @@ test('in any history with many keys, jobs start in the order in which they do wi
   let unlistedCount = 0;
   const history = fc.array(step, { minLength: 40, maxLength: 40 });
   const property = fc.property(history, variant, (steps, { keyCount, undelayedEvery, loadedBytes, ...own }) => {
-    const settings = { hasChangeRecords: true, leaseMs: 3_600_000, ...own };
+    const settings = { leaseMs: 3_600_000, ...own };
     const queues = [new Evicting(settings, { loadedBytes: Infinity }), new Tight(settings, { loadedBytes })];
     const held = new Map(queues.map((here) => [here, []]));
     const optionsOf = (n) => ({

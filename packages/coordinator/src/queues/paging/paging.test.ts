@@ -19,7 +19,7 @@ test('in any history, a queue that evicts its pages does exactly what one does t
   let loadCount = 0;
   const variant = fc.record({
     expires: fc.boolean(),
-    upgradeAt: fc.constantFrom(0, 0, 20, 60),
+    upgradeAt: fc.constantFrom(0, 20, 40),
     loadedBytes: fc.constantFrom(0, 20_000),
   });
   const history = fc.array(step, { minLength: 60, maxLength: 60 });
@@ -53,8 +53,10 @@ test('in any history, a queue that evicts its pages does exactly what one does t
       });
     };
     for (const [index, each] of steps.entries()) {
-      // The other queue stays at level 21, and so checks the change records too.
-      evicting.settings.hasChangeRecords = index >= upgradeAt;
+      for (const here of index === upgradeAt ? [plain, evicting] : []) {
+        here.upgrade();
+        here.pass(0);
+      }
       evicting.replaysWithClock = index % 2 === 0;
       const [expected, actual] = [plain, evicting].map((here) => {
         const answer = apply(here, each);
@@ -108,7 +110,7 @@ test('evicted reminders, dead jobs and the backlog of a key each take a few byte
     },
   };
   for (const [state, add] of Object.entries(kinds)) {
-    const here = new Evicting({}, { parkedMax: 10, textMax: 10 });
+    const here = new Evicting();
     for (let n = 0; n < count; n++) add(here, n);
     here.evict();
     for (const restart of [() => undefined, () => here.failOver()]) {
@@ -156,8 +158,8 @@ test('a new coordinator loads one page for its first overdue job, and no others'
 test('no job passes a higher priority, whatever has yet to be loaded', async () => {
   const job = fc.record({ priority: fc.constantFrom(1, 2, 3), delay: fc.nat(300).map(String), partition: fc.nat(1) });
   const jobs = fc.array(job, { minLength: 100, maxLength: 100 });
-  const property = fc.property(jobs, fc.boolean(), (added, hasChangeRecords) => {
-    const here = new Evicting({ priorityLevels: 3, hasChangeRecords });
+  const property = fc.property(jobs, (added) => {
+    const here = new Evicting({ priorityLevels: 3 });
     const pending = new Map(
       added.map((options) => here.add(options)).map((each) => [`${each.partition}:${each.offset}`, each]),
     );
@@ -245,15 +247,4 @@ test('the IDs of completed jobs outlast their limit in memory, also beside dead 
     ids.filter((id) => here.add({ id }) !== undefined),
     [],
   );
-});
-
-test('results are limited only by their share of the memory', () => {
-  const here = new Evicting({ keepResultsMs: 60_000 }, { resultsMax: 2, textMax: 200, memoryBytes: 4 * 110_000 });
-  for (let n = 0; n < 12; n++) {
-    here.add();
-    here.report(here.lease()[0], 'completed', { result: new Uint8Array(10_000) });
-    here.store();
-    here.pass(1);
-  }
-  assert.deepEqual(offsetsOf(here.queue.results.completed(here.moment)), [11, 10, 9, 8, 7, 6, 5, 4, 3, 2]);
 });

@@ -3,7 +3,7 @@
  * again.
  *
  * Delayed jobs are often due in a different order than they were added in, so consecutive ones are in different pages. If pages
- * were only evicted whole, every such job would cost a load. From metadata.version 22, a page therefore keeps in memory the jobs
+ * were only evicted whole, every such job would cost a load. A page therefore keeps in memory the jobs
  * that will start first, so that one load serves several of them.
  *
  * Invariant: a job is evicted only if its current state is in the state log, and an evicted job never changes.
@@ -73,8 +73,7 @@ export class Paging {
 
   /** How many pages may be loaded ahead, before their jobs are next to start. */
   get aheadCount(): number {
-    if (this.#table.storesChanges && this.bytesMax > 0) return aheadPagesMax;
-    return Math.min(aheadPagesMax, Math.floor(this.bytesMax / aheadPageBytes));
+    return this.bytesMax > 0 ? aheadPagesMax : 0;
   }
 
   /**
@@ -86,10 +85,10 @@ export class Paging {
     bytesMax: number = this.bytesMax,
     inUse: ReadonlySet<number | undefined> = new Set(),
   ): Job[] {
-    const { loaded, partial, storesChanges } = this.#table;
+    const { loaded, partial } = this.#table;
     const eviction: Eviction = { pinned, inUse, gone: [], foldingBytes: 0 };
     const partialMax = partialShare * bytesMax;
-    const keptBytes = storesChanges ? partialMax / (this.#index.pendingPageCount + loaded.size) : 0;
+    const keptBytes = partialMax / (this.#index.pendingPageCount + loaded.size);
     this.keepsNextJobs = bytesMax >= aheadPageBytes || keptBytes >= 2 * typicalJobBytes;
     const isOver = (): boolean =>
       this.bytes - eviction.foldingBytes > bytesMax || (this.#hasManyIds && eviction.foldingBytes === 0);
@@ -119,7 +118,7 @@ export class Paging {
       if (!isOver()) return;
       if (eviction.pinned.has(page.slot)) continue;
       const isInUse = eviction.inUse.has(page.slot);
-      if (isInUse && !(table.storesChanges && page.jobs.filter(isOnlyId).length >= finishedMin)) continue;
+      if (isInUse && page.jobs.filter(isOnlyId).length < finishedMin) continue;
       if (isSlowToLoad(page)) {
         table.fold(page);
         eviction.foldingBytes += bytesOfJobs(page.jobs);
@@ -137,7 +136,6 @@ export class Paging {
     const next = nextJobsOf(page, keptBytes, wallMs);
     const stays = (job: Job): boolean => next.has(job) || isActive(job) || (isInUse && !isOnlyId(job));
     const kept = page.jobs.filter(stays);
-    if (kept.length > 0 && !this.#table.storesChanges) return [];
     const gone = page.jobs.filter((job) => !stays(job));
     const unlisted = jobsToUnlist(gone, wallMs).filter((job) => schedule.canUnlist(job));
     const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary, new Set(unlisted));

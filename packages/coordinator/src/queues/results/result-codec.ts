@@ -3,8 +3,7 @@
  * finishing time, kind and attempt. A duplicate then has its original's partition and offset. The job's ID and the result's bytes
  * follow, each preceded by its length.
  *
- * From metadata.version 20, the kind may have the flag `hasKey`, and the key then follows in the same form. From metadata.version
- * 22, the same holds for `hasSubject` and the subject.
+ * The kind may have the flag `hasKey`, and the key then follows in the same form. The same holds for `hasSubject` and the subject.
  */
 import type { WireReader } from '@fleetmq/shared';
 import { attachmentKind, attachmentWriter } from '../storage/record-codec.ts';

@@ -31,10 +31,6 @@ export class ResultIndex {
     return this.#blocks.first;
   }
 
-  get bytesIfLoaded(): number {
-    return this.size + keptResultBytes * this.count + resultBlockBytes * this.#blocks.size;
-  }
-
   /** Returns all blocks, newest first. */
   blocks(): ResultBlock[] {
     return this.#blocks.values().sort((left, right) => right.lastMs - left.lastMs);

@@ -5,7 +5,7 @@ import { Evicting } from '../../testing/evicting-harness.ts';
 import { bytes } from '../../testing/queue-harness.ts';
 
 const keepResultsMs = 3_600_000;
-const keeping = (limits = {}) => new Evicting({ hasChangeRecords: true, keepResultsMs, deduplicationMs: 0 }, limits);
+const keeping = (limits = {}) => new Evicting({ keepResultsMs, deduplicationMs: 0 }, limits);
 
 function run(here, text, id) {
   here.add({ id });

@@ -2,12 +2,12 @@
  * Keeps the results of finished jobs, for queues that set `queue.results.ms`. The results of one commit form a block, which is
  * evicted, loaded and dropped as a whole. They are not stored in the pages, because 128 results may not fit in one record.
  *
- * In a quiet queue, each commit has one result, which would need a slot and a summary of its own. From metadata.version 22,
- * consecutive small blocks are therefore merged once. A failover during a merge can leave a result in two blocks.
+ * In a quiet queue, each commit has one result, which would need a slot and a summary of its own. Consecutive
+ * small blocks are therefore merged once. A failover during a merge can leave a result in two blocks.
  */
 import { assert } from '@fleetmq/shared';
 import type { Losses } from '../memory/losses.ts';
-import { evictedResultsBytesMax, keptShare, resultsBytesMax } from '../memory/memory.ts';
+import { evictedResultsBytesMax } from '../memory/memory.ts';
 import type { JobTable } from '../storage/job-table.ts';
 import { attachmentKind, openAttachment } from '../storage/record-codec.ts';
 import {
@@ -109,11 +109,11 @@ export class Results {
   keep(
     job: Job,
     kind: JobResult['kind'],
-    { wallMs, settings, hasJobOptions }: QueueMoment,
+    { wallMs, settings }: QueueMoment,
     bytes: Uint8Array = noBytes,
     original?: JobPosition,
   ): void {
-    const isNotice = kind === 'cancelled' || (kind === 'duplicate' && hasJobOptions);
+    const isNotice = kind === 'cancelled' || kind === 'duplicate';
     if (settings.keepResultsMs === 0 && !isNotice) return;
     const id = original === undefined ? job.id : '';
     const { partition, offset, addedMs } = job;
@@ -151,7 +151,7 @@ export class Results {
   advance(moment: QueueMoment): void {
     const { wallMs, settings } = moment;
     this.#mergedSpanMs = mergedSpan * Math.max(settings.keepResultsMs, noticeMs);
-    while (!this.#isWithinLimits(moment)) this.dropOldest(moment);
+    while (!this.#isWithinLimits) this.dropOldest(moment);
     while (this.nextExpiryMs(settings) <= wallMs) {
       const block = this.index.oldest as ResultBlock;
       if (settings.keepResultsMs > 0 && hasEvictedDuplicates(block)) {
@@ -228,20 +228,13 @@ export class Results {
     }
   }
 
-  #isWithinLimits({ hasJobUpdates, hasChangeRecords }: QueueMoment): boolean {
-    const { count, size, evictedBytes, bytesIfLoaded } = this.index;
-    // This broker's metadata may be behind. If the stored state shows the higher level, its limit applies, so that no results are
-    // lost.
-    if (hasChangeRecords || this.#table.storesChanges) return evictedBytes <= evictedResultsBytesMax(this.#limits);
-    if (hasJobUpdates) return bytesIfLoaded <= resultsBytesMax(this.#limits);
-    const { resultsMax, textMax } = this.#limits;
-    const share = keptShare(this.#limits);
-    return count <= share * resultsMax && size <= (share * textMax) / 2;
+  get #isWithinLimits(): boolean {
+    return this.index.evictedBytes <= evictedResultsBytesMax(this.#limits);
   }
 
   #closeNewest(): void {
     const block = this.#newest;
-    if (block?.heap === undefined || !this.#table.storesChanges) return;
+    if (block?.heap === undefined) return;
     if (block.count > merged.count / 4 || block.size > merged.size / 4) return;
     if (block.lastMs > (this.#unmerged.blocks[0] ?? block).firstMs + this.#mergedSpanMs) this.#merge();
     const unmerged = this.#unmerged;

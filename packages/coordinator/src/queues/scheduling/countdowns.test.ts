@@ -5,7 +5,6 @@ import { offsetsOf } from '../../testing/queue-harness.ts';
 import { expectedDueMs } from './countdowns.ts';
 
 const dayMs = 86_400_000;
-const upgraded = () => new Evicting({ hasChangeRecords: true });
 
 function assertDueIn(here, ms, offsets) {
   here.pass(0);
@@ -43,7 +42,7 @@ test('a retry never has longer left than its backoff, whether the clock is corre
 });
 
 test("a backoff that begins during another job's countdown lasts its own time", () => {
-  const here = upgraded();
+  const here = new Evicting();
   here.pass(0);
   here.add();
   const [receipt] = here.lease();
@@ -56,7 +55,7 @@ test("a backoff that begins during another job's countdown lasts its own time", 
 });
 
 test('append times that are ahead lengthen no delay and hide no duplicate, and a fixed time stays', () => {
-  const here = upgraded();
+  const here = new Evicting();
   const addedMs = here.timeMs + 2 * dayMs;
   here.settings.deduplicationMs = dayMs;
   here.pass(0);
@@ -73,7 +72,7 @@ test('append times that are ahead lengthen no delay and hide no duplicate, and a
 });
 
 test('a coordinator whose clock is behind makes no job due early, even after its correction', () => {
-  const here = upgraded();
+  const here = new Evicting();
   here.add({ delay: String(dayMs) });
   here.store();
   here.clockErrorMs = -365 * dayMs;

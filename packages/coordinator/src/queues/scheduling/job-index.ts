@@ -31,9 +31,6 @@ export class JobIndex {
   /** The number of finished jobs that are kept for their IDs, in total and in memory. */
   rememberedCount = 0;
   loadedRememberedCount = 0;
-  /** The total length of the errors and IDs of the unfinished jobs in memory. */
-  textLength = 0;
-  stackLength = 0;
   progressLength = 0;
   /** The number of waiting, delayed and running jobs that have `ifPending`. */
   debouncedCount = 0;
@@ -127,9 +124,8 @@ export class JobIndex {
   }
 
   #count(job: Job, sign: number): void {
-    const { state, id, error, stack = '' } = job;
+    const { state } = job;
     if (state !== jobState.finished) {
-      this.textLength += sign * (id.length + error.length);
       this.unfinishedBytes += sign * bytesOfJob(job);
     } else if (!isTombstone(job)) {
       this.rememberedCount += sign;
@@ -137,7 +133,6 @@ export class JobIndex {
       this.rememberedBytes += sign * bytesOfJob(job);
     }
     if (state === jobState.dead) this.deadCount += sign;
-    this.stackLength += sign * stack.length;
     this.progressLength += sign * (job.lease?.progress?.length ?? 0);
     if (isDebounced(job)) this.debouncedCount += sign;
     const least = Math.min(this.unfinishedBytes, this.rememberedBytes, this.deadCount, this.progressLength);

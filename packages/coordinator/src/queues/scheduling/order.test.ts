@@ -146,8 +146,8 @@ test('jobs for the same time start in the order of adding, and other times by ti
     event: fc.constantFrom(undefined, undefined, park, failOver),
   });
   const steps = fc.array(step, { maxLength: 30, size: 'max' });
-  const property = fc.property(steps, fc.boolean(), fc.constantFrom(20, 3_000), (history, hasJobUpdates, pollMs) => {
-    const here = new Evicting({ hasJobUpdates });
+  const property = fc.property(steps, fc.constantFrom(20, 3_000), (history, pollMs) => {
+    const here = new Evicting();
     const firstMs = here.timeMs + 60_000;
     const added = history.map(({ sender, second, latencyMs, event }) => {
       const fields = senders[sender](firstMs + 1_000 * second, here.timeMs, latencyMs % 41);

@@ -1,5 +1,5 @@
 /**
- * Encodes a change record, which stores only the jobs of a page that have changed. It needs metadata.version 22, and is an
+ * Encodes a change record, which stores only the jobs of a page that have changed. It is an
  * attachment with three parts, each preceded by its length:
  *
  *     1  a page (record-codec.ts) that has only the new and the changed jobs

@@ -1,4 +1,4 @@
-/** What a queue writes from metadata.version 22, and what a failover or a restore makes of it. */
+/** What a queue writes, and what a failover or a restore makes of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -9,8 +9,7 @@ import { partNameOf } from './change-codec.ts';
 import { changesMax } from './page-records.ts';
 import { decodeQueueRecord, encodeQueueRecord } from './record-codec.ts';
 
-const upgraded = (settings = {}, loadedBytes = Infinity) =>
-  new Evicting({ hasChangeRecords: true, ...settings }, { loadedBytes });
+const queueOf = (settings = {}, loadedBytes = Infinity) => new Evicting(settings, { loadedBytes });
 const idOf = (n) => `${n}`.padStart(36, '0');
 const errorOf = (n) => `${n}`.padEnd(500, '.');
 const valueBytes = ({ log }) => log.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
@@ -27,7 +26,7 @@ function runOne(here, outcome, more) {
 
 /** Returns another queue that has replayed these records. */
 function replayed(log, loadedBytes) {
-  const other = upgraded({}, loadedBytes);
+  const other = queueOf({}, loadedBytes);
   other.log = log;
   other.failOver();
   return other;
@@ -45,7 +44,7 @@ function restored({ log }, endOffset) {
 }
 
 test('a job with an ID costs a few hundred bytes, however full its page is', () => {
-  const here = upgraded();
+  const here = queueOf();
   for (let n = 0; n < 512; n++) {
     here.add({ id: idOf(n) });
     runOne(here, 'completed');
@@ -54,7 +53,7 @@ test('a job with an ID costs a few hundred bytes, however full its page is', () 
 });
 
 test('no change repeats an error, and folds add less than half', () => {
-  const here = upgraded();
+  const here = queueOf();
   for (let n = 0; n < 128; n++) here.add({ id: idOf(n) });
   for (let n = 0; n < 3 * 128; n++) runOne(here, 'failed', { error: errorOf(n), retryAfterMs: 0 });
   assert.equal(here.counts.dead, 128);
@@ -73,10 +72,10 @@ test('every prefix of the log has the jobs of a commit, also when it is compacte
   const step = fc.constantFrom('add', 'add', 'completed', 'failed', 'failed', 'rejected', 'released', 'purge', 'pass');
   let changeCount = 0;
   const property = fc.property(fc.array(step, { minLength: 30, maxLength: 30 }), fc.nat(9), (steps, upgradeAt) => {
-    const here = upgraded({ hasChangeRecords: false });
+    const here = queueOf();
     for (const [index, kind] of steps.entries()) {
+      if (index === upgradeAt) here.upgrade();
       const [before, length] = [contents(here), here.log.length];
-      here.settings.hasChangeRecords = index >= upgradeAt;
       here.pass(kind === 'pass' ? 40_000 : 0);
       const cursor = here.queue.table.cursor(0);
       if (kind === 'add' && cursor < 120) for (let n = 0; n < 8; n++) here.add({ id: idOf(cursor + n) });
@@ -101,7 +100,7 @@ test('every prefix of the log has the jobs of a commit, also when it is compacte
 });
 
 test('the changes of a deleted page do not apply to a new one, even if their deletion was lost', () => {
-  const here = upgraded();
+  const here = queueOf();
   for (let n = 0; n < 50; n++) here.add({ id: idOf(n) });
   for (let n = 0; n < 3; n++) runOne(here, 'rejected');
   here.queue.purge(0, 50);
@@ -116,7 +115,7 @@ test('the changes of a deleted page do not apply to a new one, even if their del
 });
 
 test('a job that keeps changing beside evicted ones does not take ever more slots', () => {
-  const here = upgraded({}, 0);
+  const here = queueOf({}, 0);
   for (let n = 0; n < 100; n++) here.add({ id: idOf(n), delay: n === 0 ? undefined : '9999999' });
   let [receipt] = here.lease();
   here.evict();
@@ -130,7 +129,7 @@ test('a job that keeps changing beside evicted ones does not take ever more slot
 });
 
 test('a restore leaves out later jobs, and an attempt that it interrupts is not a failure', () => {
-  const here = upgraded();
+  const here = queueOf();
   for (let n = 0; n < 50; n++) {
     here.add({ id: idOf(n), delay: n === 0 ? undefined : '9999999' });
     here.store();
@@ -147,7 +146,7 @@ test('a restore leaves out later jobs, and an attempt that it interrupts is not 
 
 test('reminders that are due in another order than they were added in share their loads', () => {
   const count = 3_200;
-  const here = upgraded({}, (count * 330) / 8);
+  const here = queueOf({}, (count * 330) / 8);
   const delayOf = (offset) => 1 + ((offset * 1_237) % count);
   for (let n = 0; n < count; n++) here.add({ id: idOf(n), delay: String(delayOf(n)) });
   here.evict();
@@ -163,7 +162,7 @@ test('reminders that are due in another order than they were added in share thei
 });
 
 test('the stored form of a change does not change', () => {
-  const here = upgraded();
+  const here = queueOf();
   for (let n = 0; n < 100; n++) here.add();
   const [first, second] = here.lease(2);
   here.report(first, 'failed', { error: 'no', retryAfterMs: 0 });

@@ -42,8 +42,6 @@ export class JobTable {
   readonly partial: LoadedPages = new LoadedPages();
   /** The evicted pages that must be loaded so that they can be folded. */
   readonly unfolded: Set<TablePage> = new Set();
-  /** Whether the cluster is known to be at metadata.version 22, so that change records may be written. */
-  storesChanges: boolean;
   pageCount = 0;
   readonly evictedIds: EvictedIds;
   readonly evictedKeys: EvictedIds;
@@ -82,7 +80,6 @@ export class JobTable {
     this.evictedResults = [...stored.evictedResults.values()];
     this.replayedIds = stored.ids;
     this.#version = stored.pages.version;
-    this.storesChanges = this.#version > 0;
     for (const [slot, logOffset] of stored.logOffsets) {
       this.#lastSlot = Math.max(this.#lastSlot, slot);
       this.#logOffsets[slot] = logOffset;
@@ -351,8 +348,8 @@ export class JobTable {
   #recordOf(pending: PendingPage): QueueRecord {
     const topicId = this.#topicId;
     const { partition, number, slot, jobs } = pending.page;
-    const version = this.storesChanges ? ++this.#version : 0;
-    if (!this.storesChanges || shouldFold(pending)) {
+    const version = ++this.#version;
+    if (shouldFold(pending)) {
       assert(pending.page.summary === undefined, 'a page would be stored without its evicted jobs');
       return { topicId, slot, value: jobs.length === 0 ? undefined : encodePage({ partition, number, jobs, version }) };
     }

@@ -1,7 +1,5 @@
 /**
  * Encodes `QueuePage.order`, which has the fields that order.ts, same-times.ts and countdowns.ts keep for some of a page's jobs.
- * It needs no feature level: releases up to 0.6.0 skip the field and drop it when they rewrite the page, and the jobs then start
- * in the order of their due times.
  *
  * The field is a sequence of varints. Each entry begins with the job's index in the page, and a word with the flags below. The
  * lowest two bits of that word are 1 plus the index of the intent's source, or 0 if there is no intent. These follow, if present:

@@ -106,15 +106,7 @@ export class StoredSlots {
   }
 }
 
-/** Whether the value is a page, a change or a block of results that only a cluster at metadata.version 22 may hold. */
-export function isVersioned(value: Uint8Array): boolean {
-  const opened = unlessMalformed(() => openAttachment(value));
-  if (opened?.kind === attachmentKind.results)
-    return unlessMalformed(() => decodeResults(opened.reader))?.some(({ subject }) => subject !== undefined) === true;
-  return (unlessMalformed(() => partNameOf(value))?.version ?? 0) > 0;
-}
-
-/** Whether only a cluster at metadata.version 23 may hold the value. */
+/** Whether the value belongs to the spilled IDs or the record of losses. */
 export function isSpilled(value: Uint8Array): boolean {
   return (unlessMalformed(() => openAttachment(value))?.kind ?? 0) >= attachmentKind.idBlock;
 }

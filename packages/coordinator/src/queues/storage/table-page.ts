@@ -1,6 +1,5 @@
 /**
- * A page of a queue's table, as it is kept in memory. Each of its jobs is either in `jobs` or evicted (evicted-page.ts). Below
- * metadata.version 22, every change rewrites the whole page, so either all of its jobs are evicted or none.
+ * A page of a queue's table, as it is kept in memory. Each of its jobs is either in `jobs` or evicted (evicted-page.ts).
  */
 import { assert } from '@fleetmq/shared';
 import { countJobs, type JobCounts } from '../jobs/job-counts.ts';

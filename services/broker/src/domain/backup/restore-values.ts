@@ -32,7 +32,7 @@ export interface ClusterView {
   readonly borrowedOffsets: number;
   /** The name of a partition that has borrowed offsets, but no leader to copy them. */
   readonly leaderlessBorrower: string | undefined;
-  /** Whether a topic is marked as opened by this restore. Topics have that mark from `metadata.version` 20. */
+  /** Whether a topic is marked as opened by this restore. Releases before 0.5.0 set no such mark. */
   readonly isMarkedRestored: boolean;
 }
 

@@ -6,14 +6,6 @@ import type { TopicConfig } from '@fleetmq/metadata';
 import { workMinMs } from './deadlines.ts';
 import { dated, type Holder, type Inquiry, listOf, undated, unknownFileHolders } from './holder.ts';
 
-/** A segment with records before the log's start, which no reader and no erasure reaches. */
-export interface TrimmedSegment {
-  readonly firstAppendMs: number;
-  readonly lastAppendMs: number;
-  /** Whether it also has records after the start, for whose sake it stays. */
-  readonly isNeeded: boolean;
-}
-
 export interface ReplicaEvidence {
   readonly name: string;
   readonly config: TopicConfig;
@@ -22,8 +14,6 @@ export interface ReplicaEvidence {
   readonly cleanTimeMs: number;
   /** False only if the log is known to have all the records that it ever had. */
   readonly mayHaveRemoved: boolean;
-  /** The last such segment, unless the clean time covers it, as it does from metadata.version 23. */
-  readonly trimmed: TrimmedSegment | undefined;
 }
 
 /** A log or file that no replica uses. */
@@ -58,7 +48,6 @@ export function diskHolders(disk: DiskEvidence, inquiry: Inquiry): Holder[] {
   return [
     ...uncleanHolders(disk, inquiry),
     ...untrackedHolders(disk),
-    ...trimmedHolders(disk, inquiry),
     ...setAsideHolders(disk, inquiry),
     ...journalHolders(disk, inquiry),
     ...planHolders(disk, inquiry),
@@ -95,45 +84,6 @@ function untrackedHolders({ brokerId, replicas }: DiskEvidence): Holder[] {
   if (untracked.length === 0) return [];
   const text = `Broker ${brokerId} and the backup may have deleted records of ${listOf(untracked.map(({ name }) => name))}.`;
   return [undated('disk', `${text} Set erasable=true on the topic to get a date.`)];
-}
-
-function trimmedHolders({ brokerId, replicas }: DiskEvidence, inquiry: Inquiry): Holder[] {
-  const found = replicas.flatMap((replica) => {
-    const { name, config, trimmed } = replica;
-    // A queue's sweeps also remove the jobs before the start.
-    if (trimmed === undefined || config.isQueue || !mayPrecede(trimmed, replica, inquiry)) return [];
-    return [{ name, dueMs: trimmed.isNeeded ? expiryOf(trimmed, config) : inquiry.erasedAtMs }];
-  });
-  if (found.length === 0) return [];
-  const text = `Broker ${brokerId} has deleted records in a segment of ${listOf(found.map(({ name }) => name))}, which is removed only as a whole.`;
-  const untilMs = Math.max(...found.map(({ dueMs }) => dueMs)) + retentionDelayMs(inquiry);
-  const unlimited = 'Run fleetmq cluster upgrade, after which brokers rewrite such a segment.';
-  return [dated('disk', text, untilMs, inquiry, { unlimited })];
-}
-
-/**
- * Returns whether the segment may have been trimmed before the erasure. Retention constantly moves the start into a segment
- * of a follower, whose boundaries differ from its leader's, and of a log whose records expire singly. That must not keep
- * every erasure open for the topic's whole retention.
- */
-function mayPrecede(
-  { firstAppendMs }: TrimmedSegment,
-  { config, isLeader }: ReplicaEvidence,
-  { erasedAtMs, nowMs }: Inquiry,
-): boolean {
-  if (firstAppendMs > erasedAtMs) return false;
-  if (isLeader && !config.expiresRecords) return true;
-  const firstExpiryMs = firstAppendMs + retentionOf(config);
-  return firstExpiryMs <= erasedAtMs || firstExpiryMs > nowMs;
-}
-
-/** An active segment takes further records until `segment.ms`. */
-function expiryOf({ firstAppendMs, lastAppendMs }: TrimmedSegment, config: TopicConfig): number {
-  return Math.max(lastAppendMs, firstAppendMs + config.segmentMs) + retentionOf(config);
-}
-
-function retentionOf({ deletes, retentionMs }: TopicConfig): number {
-  return (deletes ? retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
 }
 
 /** The first check may only request the segment's backup. */

@@ -27,7 +27,6 @@ const schedule = { compactionCheckMs: 15_000, retentionCheckMs: 60_000, backup }
 const configOf = (settings) =>
   effectiveTopicConfig({ config: new Map(Object.entries(settings)) }, { config: new Map() }, 1);
 const erasable = configOf({ erasable: 'true', 'retention.ms': '-1' });
-const expiring = { ...erasable, retentionMs: 100 * hour, segmentMs: 10 * hour };
 const table = configOf({ 'cleanup.policy': 'compact' });
 const queue = configOf({ 'cleanup.policy': 'queue' });
 const inquiryAt = (hours, config = erasable) => ({
@@ -39,7 +38,6 @@ const inquiryAt = (hours, config = erasable) => ({
   schedule,
   nowMs: at(hours),
 });
-const trimmedAt = (hours, isNeeded = true) => ({ firstAppendMs: at(hours), lastAppendMs: at(hours), isNeeded });
 
 for (const [what, now, replica, expected, disk] of [
   ['a replica that has confirmed', 2, {}, []],
@@ -52,14 +50,6 @@ for (const [what, now, replica, expected, disk] of [
   ["Kafka's unlimited lag", 2, { config: { ...table, maxCompactionLagMs: 2 ** 53 }, cleanTimeMs: 0 }, ['no date']],
   ['an ordinary topic', 2, { config: configOf({}), cleanTimeMs: 0 }, []],
   ['one that has lost records', 2, { config: configOf({}), mayHaveRemoved: true }, ['no date']],
-  ['a trimmed segment', 2, { trimmed: trimmedAt(-1) }, ['no date']],
-  ['one that is wholly deleted', 0, { trimmed: trimmedAt(-1, false) }, [0]],
-  ['one of later records', 2, { trimmed: trimmedAt(1) }, []],
-  ['one of a queue', 3, { config: queue, cleanTimeMs: at(3), trimmed: trimmedAt(-1) }, []],
-  ['one that will expire', 2, { config: expiring, trimmed: trimmedAt(-50) }, [60]],
-  ['one that retention had reached', 2, { config: expiring, trimmed: trimmedAt(-101) }, [9]],
-  ['one that it has reached since', 55, { config: expiring, trimmed: trimmedAt(-50) }, []],
-  ['the same on the leader', 55, { config: expiring, trimmed: trimmedAt(-50), isLeader: true }, [60]],
   ['a journal with a log that has left', 2, {}, [27], { isInJournal: true }],
   ['an old plan', 2, {}, [100], { plans: [{ expiresMs: at(100) }] }],
   ['an unknown file', 2, {}, ['no date'], { unknownPaths: ['copy.tar'] }],

@@ -4,15 +4,7 @@
  */
 
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
-import {
-  backupCoordinatorOf,
-  backupHistoryLevel,
-  backupLevel,
-  hasLevel,
-  isBackedUp,
-  removalLevel,
-  requireLevel,
-} from '@fleetmq/metadata';
+import { backupCoordinatorOf, isBackedUp } from '@fleetmq/metadata';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
   type BackupFacts,
@@ -188,7 +180,6 @@ export class Backup implements AsyncDisposable {
       rewriter: new Rewriter({
         ...shared,
         periodMs: options.passPeriodMs,
-        isEnabled: () => hasLevel(options.watch.image.cluster.features, removalLevel),
       }),
       budgetMs: uploadBudgetMs,
       baseBudgetMs: Math.min(backup['interval-ms'] / 2, 2_000),
@@ -246,7 +237,7 @@ export class Backup implements AsyncDisposable {
     const { localId, intervalMs } = this.#options;
     if (this.coordinator.isCoordinator) return undefined;
     if (this.#proof.silenceMs < 3 * intervalMs + 2 * uploadBudgetMs) return this.#proof.problem;
-    if (!this.#isActive) return undefined;
+    if (!this.isOn) return undefined;
     return `broker ${localId} has a backup.url, but the broker with the lowest ID runs no backup rounds`;
   }
 
@@ -304,10 +295,9 @@ export class Backup implements AsyncDisposable {
   ): Promise<Pick<Lease, 'replaced' | 'isHandedBack'>> {
     const {
       config: { backup },
-      watch,
+
       intervalMs,
     } = this.#options;
-    requireLevel(watch.image.cluster.features, { ...backupHistoryLevel, what: 'backup.restore-on-start' });
     const leaseMs = backup['lease-ms'] || Math.min(Math.max(3 * intervalMs, 5_000), 30_000);
     const lease = new Lease({ ...this.#options, leaseMs, coordinator: this.coordinator });
     this.#lease = lease;
@@ -339,10 +329,7 @@ export class Backup implements AsyncDisposable {
       throw new DomainError('SHUTTING_DOWN', 'the broker is backing up its last records');
   }
 
-  /**
-   * Returns this cluster's backup. Throws INVALID_CONFIG if backup is off, and UNSUPPORTED_VERSION if the cluster's
-   * `metadata.version` is too low.
-   */
+  /** Returns this cluster's backup. Throws INVALID_CONFIG if backup is off. */
   archive(): Archive {
     return this.#archiveIn(this.#store, 'backup.url');
   }
@@ -363,9 +350,8 @@ export class Backup implements AsyncDisposable {
 
   /** Returns the stores that a restore can read. If neither is configured, it throws like `archive`. */
   stores(): Stores {
-    const { restoreStore, name, watch } = this.#options;
+    const { restoreStore, name } = this.#options;
     if (restoreStore === undefined) return { own: this.archive(), name };
-    requireLevel(watch.image.cluster.features, { ...backupHistoryLevel, what: 'backup.restore-url' });
     return { own: this.#store && this.archive(), source: this.#archiveIn(restoreStore, 'backup.restore-url'), name };
   }
 
@@ -374,7 +360,7 @@ export class Backup implements AsyncDisposable {
    * it.
    */
   removableEnd(replica: Replica): number {
-    if (!this.#isActive) return Number.POSITIVE_INFINITY;
+    if (!this.isOn) return Number.POSITIVE_INFINITY;
     const topic = this.#options.watch.image.topicById(replica.topicId as TopicId);
     if (topic === undefined || isBackedUp(topic)) return this.uploader.archivedOffset(replica);
     // The setting may be back before a round has seen it, and the log may then have lost records that its series lacks.
@@ -468,15 +454,10 @@ export class Backup implements AsyncDisposable {
     ]);
   }
 
-  get #isActive(): boolean {
-    return this.isOn && hasLevel(this.#options.watch.image.cluster.features, backupLevel);
-  }
-
   #archiveIn(store: ObjectStore | undefined, setting: string): Archive {
     const { localId, watch, checksum } = this.#options;
     if (store === undefined)
       throw new DomainError('INVALID_CONFIG', `broker ${localId} has no ${setting}: set it on every broker`);
-    requireLevel(watch.image.cluster.features, backupLevel);
     const otherStore = store === this.#store ? this.#options.restoreStore : this.#store;
     return new Archive(store, watch.image.cluster.clusterId, checksum, otherStore);
   }
@@ -499,8 +480,7 @@ export class Backup implements AsyncDisposable {
 
   async #runLastRound(): Promise<boolean> {
     const { logger, onLastUploadFailed } = this.#options;
-    if (this.#started === undefined || !this.#isActive || !(this.files.isSupported || this.coordinator.isCoordinator))
-      return true;
+    if (this.#started === undefined || !this.isOn) return true;
     const [reason] = await Promise.all([lastUpload(this.coordinator, this.#options), this.#mark('stopping')]);
     if (reason === undefined) await this.#mark('released');
     else {

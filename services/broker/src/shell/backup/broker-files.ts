@@ -6,7 +6,6 @@
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { type PlannedTopic, RestorePlanSchema, RestoreRecordSchema } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
-import { backupHistoryLevel, hasLevel, removalLevel } from '@fleetmq/metadata';
 import {
   apiVersion,
   type BrokerId,
@@ -48,11 +47,6 @@ export class BrokerFiles {
 
   constructor(options: BrokerFilesOptions) {
     this.#options = options;
-  }
-
-  /** Whether the cluster's `metadata.version` is high enough. Callers check it before they write. */
-  get isSupported(): boolean {
-    return hasLevel(this.#options.brokers.image.cluster.features, backupHistoryLevel);
   }
 
   /**
@@ -97,7 +91,6 @@ export class BrokerFiles {
    * Returns the intact copies that the brokers in service have. It rejects if any of those brokers does not respond.
    */
   async readAll<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema>[]> {
-    if (!this.isSupported) return [];
     const local = this.#options.disk.readFile(pathOf(name));
     const copies = await Promise.all([local, ...this.#peers().map((brokerId) => this.#fetch(brokerId, name))]);
     return copies.flatMap((bytes) => this.#open(schema, name, bytes));
@@ -123,9 +116,7 @@ export class BrokerFiles {
 
   /** Deletes the plans that have expired, because one of an earlier release can hold the errors, saved values and results of jobs. */
   async expirePlans(nowMs: number): Promise<void> {
-    const { disk, brokers } = this.#options;
-    if (!hasLevel(brokers.image.cluster.features, removalLevel)) return;
-    await this.#writes.run(() => this.#prune(disk, nowMs));
+    await this.#writes.run(() => this.#prune(this.#options.disk, nowMs));
   }
 
   /** Returns the plans that have more of this queue's state than its cursors, or cannot be read. */

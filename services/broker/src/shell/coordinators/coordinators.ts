@@ -9,10 +9,7 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   apiVersion,
   effectiveTopicConfig,
-  hasLevel,
   type ListenerName,
-  levelOf,
-  longIdsLevel,
   type MetadataImage,
   partitionOfId,
 } from '@fleetmq/metadata';
@@ -63,8 +60,6 @@ interface Hosting<Host> {
   host: Host | undefined;
 }
 
-/** The metadata.version from which groups store baselines. */
-const baselinesLevel = 7;
 const createTimeoutMs = 10_000;
 /** How often timeouts are checked. */
 const tickMs = 1_000;
@@ -143,7 +138,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
    */
   async hostOf(id: string, listener: ListenerName): Promise<CoordinatorHost<Machine, Record>> {
     const { assertServing, watch } = this.#options;
-    assertCoordinatedId(id, this.#kind.idField, hasLevel(watch.image.cluster.features, longIdsLevel));
+    assertCoordinatedId(id, this.#kind.idField);
     assertServing();
     if (watch.image.topicByName(this.#kind.topic) === undefined) await this.createTopic();
     return this.hostAt(partitionOfId(id, this.#topicOf(watch.image).partitionCount), listener);
@@ -223,7 +218,6 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
       matching: (topicPattern) => matcher.matching(topicPattern),
       rackOf: ({ topic, partition }) => preferredRack(watch.image, topic, partition),
       recordLifetimeMs: (name) => recordLifetimeMs(watch.image, name),
-      storesBaselines: levelOf(watch.image.cluster.features, 'metadata.version') >= baselinesLevel,
     };
   }
 

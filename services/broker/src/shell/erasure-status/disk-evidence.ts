@@ -1,9 +1,7 @@
-/** Collects what this broker knows about erased data on its own disk. It reads no record. */
-import type { PartitionLog } from '@fleetmq/log';
-import { hasLevel, type MetadataImage, trimmedRecordsLevel } from '@fleetmq/metadata';
+import type { MetadataImage } from '@fleetmq/metadata';
 import type { TopicId } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
-import type { DiskEvidence, ReplicaEvidence, TrimmedSegment } from '../../domain/erasure-status/disk-holders.ts';
+import type { DiskEvidence, ReplicaEvidence } from '../../domain/erasure-status/disk-holders.ts';
 import { isInScope } from '../../domain/erasure-status/store-holders.ts';
 import type { Backup } from '../backup/backup.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
@@ -29,13 +27,10 @@ export async function diskEvidence(context: DiskContext, inquiry: TopicInquiry):
   const { config, partitions, journalRemains, backup, deletionGuard } = context;
   const { image } = context.watch;
   const { scope, topic } = inquiry;
-  const removesTrimmed = hasLevel(image.cluster.features, trimmedRecordsLevel);
   // A deleted topic may have had the same name.
   const isWanted = (log: LogId): boolean =>
     isInScope(scope, log) || image.topicById(log.topicId as TopicId) === undefined;
-  const replicas: ReplicaEvidence[] = [];
-  for (const replica of partitions.all())
-    if (isInScope(scope, replica)) replicas.push(await evidenceOf(replica, removesTrimmed));
+  const replicas = [...partitions.all()].filter((replica) => isInScope(scope, replica)).map(evidenceOf);
   const setAside = (await partitions.listUnused()).filter(isWanted);
   return {
     brokerId: config.node.id,
@@ -48,7 +43,7 @@ export async function diskEvidence(context: DiskContext, inquiry: TopicInquiry):
   };
 }
 
-async function evidenceOf(replica: Replica, removesTrimmed: boolean): Promise<ReplicaEvidence> {
+function evidenceOf(replica: Replica): ReplicaEvidence {
   const { name, config, state } = replica;
   const log = replica.failure === undefined ? replica.log : undefined;
   return {
@@ -57,15 +52,5 @@ async function evidenceOf(replica: Replica, removesTrimmed: boolean): Promise<Re
     isLeader: state.leader !== undefined,
     cleanTimeMs: log === undefined ? 0 : confirmedCleanTimeMs(replica),
     mayHaveRemoved: log === undefined || log.startOffset > 0 || log.compactedOffset > 0,
-    trimmed: removesTrimmed ? undefined : log && (await trimmedSegment(log)),
   };
-}
-
-async function trimmedSegment(log: PartitionLog): Promise<TrimmedSegment | undefined> {
-  const { startOffset } = log;
-  const trimmed = log.segmentAges().filter(({ baseOffset, size }) => baseOffset < startOffset && size > 0);
-  const last = trimmed.at(-1);
-  if (last === undefined) return undefined;
-  const { firstAppendMs = 0, lastAppendMs } = await last.times();
-  return { firstAppendMs, lastAppendMs, isNeeded: last.endOffset > startOffset };
 }

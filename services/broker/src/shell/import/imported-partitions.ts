@@ -81,7 +81,7 @@ export class ImportedPartitions {
   /** The offset reaches the followers through the metadata, so it changes only if that frees another segment. */
   async #allowCompaction(replica: Replica, offset: number): Promise<void> {
     const { topics } = this.#options;
-    if (!replica.config.compacts || !topics.keepsPositions) return;
+    if (!replica.config.compacts) return;
     const sealed = replica.openLog().segmentAges().slice(0, -1);
     if (!sealed.some(({ endOffset }) => endOffset > replica.importPosition.offset && endOffset <= offset)) return;
     await topics.advance(replica, { offset });

@@ -3,10 +3,8 @@ import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import {
   compareText,
   formatImportMark,
-  hasLevel,
   type ImportPosition,
   importIdOf,
-  importPositionsLevel,
   importPositionToProto,
   isInternalTopic,
   parseImportMark,
@@ -40,10 +38,6 @@ export class ImportedTopics {
 
   constructor(options: ImportedTopicsOptions) {
     this.#options = options;
-  }
-
-  get keepsPositions(): boolean {
-    return hasLevel(this.#options.watch.image.cluster.features, importPositionsLevel);
   }
 
   /** Call `catchUp` first. */
@@ -110,7 +104,7 @@ export class ImportedTopics {
         );
       return { topicId: topic.topicId, positions: offsets.map((offset) => importPositionToProto({ offset })) };
     });
-    const request = { version: apiVersion, restoreId: importId, imported: this.keepsPositions ? imported : [] };
+    const request = { version: apiVersion, restoreId: importId, imported };
     const { finishRestore } = ControllerBrokerService.method;
     return (await calls.unary(finishRestore, request, { ...controllerCall, signal })).metadataVersion;
   }

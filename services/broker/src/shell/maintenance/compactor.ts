@@ -41,8 +41,6 @@ export interface CompactorOptions extends Supervision {
   /** Removes the journal's copies of the records that have been written so far. */
   readonly scrubJournal: () => Promise<void>;
   readonly journalRemains?: Pick<JournalRemains, 'remove'>;
-  /** Whether the feature level allows `TrimmedRecords`. Default false. */
-  readonly removesTrimmed?: () => boolean;
 }
 
 /** Most of a queue's records are neither decoded nor written again, so each byte counts for less. */
@@ -129,13 +127,12 @@ export class Compactor {
 
   /** Returns the time before which all deleted records are gone. A queue's sweeps remove those of its own log. */
   async #removeTrimmed(replica: Replica, log: PartitionLog, lagMs: number, nowMs: number): Promise<number> {
-    const { removesTrimmed, logger } = this.#options;
-    if (replica.config.isQueue || replica.isImporting || replica.remote !== undefined || !removesTrimmed?.())
-      return nowMs;
+    const { logger } = this.#options;
+    if (replica.config.isQueue || replica.isImporting || replica.remote !== undefined) return nowMs;
     return await this.#trimmed.run(log, lagMs, nowMs, async () => {
-      const report = await log.removeTrimmed?.(this.#thinningOf(replica));
-      if (report !== undefined) this.#count(report);
-      if (report?.intactOffsets.length)
+      const report = await log.removeTrimmed(this.#thinningOf(replica));
+      this.#count(report);
+      if (report.intactOffsets.length > 0)
         logger.error({ partition: replica.name, ...report }, 'deleted records could not be removed');
       return report;
     });
@@ -160,7 +157,7 @@ export class Compactor {
   /** Returns whether there is more to erase. Markers wait for half of the lag, which leaves the other half for the pass. */
   async #erase(replica: Replica): Promise<boolean> {
     const { log, failure, isBusy, name, config } = replica;
-    if (log?.applyErasures === undefined || failure !== undefined || isBusy) return false;
+    if (log === undefined || failure !== undefined || isBusy) return false;
     const { clock, logger, conditions, removableEnd, scrubJournal } = this.#options;
     const { maxCompactionLagMs: lagMs = 0 } = config;
     const nowMs = clock.wallMs();

@@ -1,7 +1,6 @@
-/** Opens the broker's journal, and the disk through which its logs use it once the cluster's feature level allows that. */
+/** Opens the broker's journal, and the disk through which its logs use it. */
 
 import { type Journal, type JournalOptions, journaledDisk, openJournal } from '@fleetmq/log';
-import { levelOf, type MetadataImage } from '@fleetmq/metadata';
 import { type Disk, DomainError, isDomainError } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import { admitWriteBack } from '../disk-headroom.ts';
@@ -10,24 +9,18 @@ type JournalPorts = Omit<JournalOptions, 'checkpointBytes' | 'checkpointMs' | 'a
   readonly freeBytes?: (() => Promise<number>) | undefined;
 };
 
-/** The metadata.version from which brokers write a journal, which earlier releases would not replay. */
-const journalLevel = 9;
-
 /** Rejects with CORRUPT_LOG if the journal is corrupt. */
 export async function openBrokerJournal(
   { journal: settings, data, limits }: BrokerConfig,
   ports: JournalPorts,
-  image: MetadataImage,
 ): Promise<{ readonly journal: Journal; readonly logDisk: Disk }> {
   const { 'write-bytes': writeBytes, 'checkpoint-bytes': checkpointBytes, 'checkpoint-ms': checkpointMs } = settings;
-  const writeBytesMax = (): number =>
-    levelOf(image.cluster.features, 'metadata.version') >= journalLevel ? writeBytes : 0;
   const { freeBytes } = ports;
   const admit =
     freeBytes && (async (bytes: number) => admitWriteBack(await freeBytes(), bytes, limits['disk-headroom-bytes']));
   try {
     const journal = await openJournal({ ...ports, checkpointBytes, checkpointMs, admit });
-    return { journal, logDisk: journaledDisk(ports.disk, journal, writeBytesMax) };
+    return { journal, logDisk: journaledDisk(ports.disk, journal, writeBytes) };
   } catch (cause) {
     if (!isDomainError(cause) || cause.code !== 'CORRUPT_LOG') throw cause;
     const advice =

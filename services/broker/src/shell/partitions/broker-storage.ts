@@ -24,7 +24,7 @@ export function handleLosses(guard: StorageGuard, partitions: Partitions, journa
     if (path.startsWith('journal/')) return void journal.scrub().catch(rethrowBug);
     const id = logAt(path);
     const replica = id && partitions.find(id.topicId, id.partition);
-    replica?.log?.verifySegment?.(path).catch((error: unknown) => {
+    replica?.log?.verifySegment(path).catch((error: unknown) => {
       if (!isDomainError(error)) throw error;
       replica.onReadFailure(error);
     });

@@ -1,6 +1,5 @@
 /** The limits on a broker's partitions, with their defaults. */
 import type { LogConfig } from '@fleetmq/log';
-import { type FeatureLevels, hasLevel, manyProducersLevel } from '@fleetmq/metadata';
 
 export interface PartitionLimits {
   /** The limit on replicas, besides internal ones. New logs beyond it are reported as failed. Default 4,000. */
@@ -47,17 +46,15 @@ export const defaultPartitionLimits: PartitionLimits = {
   rebuildPauseMaxMs: 60_000,
 };
 
-/** Below `manyProducersLevel`, the tables stay small enough for an older broker, which may follow or reopen the log. */
-export function deduplicationLimits(
-  { producerIdsPerLog: producers, idempotencyKeysPerLog: keys }: PartitionLimits,
-  features: FeatureLevels,
-): Partial<LogConfig> {
-  const isLarge = hasLevel(features, manyProducersLevel);
+export function deduplicationLimits({
+  producerIdsPerLog: producers,
+  idempotencyKeysPerLog: keys,
+}: PartitionLimits): Partial<LogConfig> {
   return {
-    producerIdsMax: producers * (isLarge ? 10 : 1),
-    producerIdsBurstMax: producers * (isLarge ? 200 : 4),
-    idempotencyKeysMax: keys * (isLarge ? 5 : 1),
+    producerIdsMax: producers * 10,
+    producerIdsBurstMax: producers * 200,
+    idempotencyKeysMax: keys * 5,
     // This is the space of that many keys of the maximum length, so more of the shorter ones fit.
-    idempotencyBytesMax: keys * (isLarge ? 16 : 1) * (30 + 256),
+    idempotencyBytesMax: keys * 16 * (30 + 256),
   };
 }

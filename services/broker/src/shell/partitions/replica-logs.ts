@@ -198,7 +198,7 @@ export class ReplicaLogs {
   }
 
   #logConfig(config: TopicConfig): Partial<LogConfig> {
-    const { limits, image } = this.#options;
+    const { limits } = this.#options;
     return {
       segmentBytes: config.segmentBytes,
       segmentMs: Math.min(config.segmentMs, logAgeMaxMs),
@@ -208,7 +208,7 @@ export class ReplicaLogs {
       flushIntervalMs: config.flushIntervalMs,
       maxPendingBytes: limits.pendingBytesPerLog,
       checkpointBytes: limits.recoveryBytesPerLog,
-      ...deduplicationLimits(limits, image.cluster.features),
+      ...deduplicationLimits(limits),
     };
   }
 }

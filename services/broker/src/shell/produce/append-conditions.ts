@@ -7,7 +7,7 @@
  */
 
 import type { AppendOutcome } from '@fleetmq/log';
-import { appendLevel, type MetadataImage, requireLevel, unchangedKeysLevel } from '@fleetmq/metadata';
+import type { MetadataImage } from '@fleetmq/metadata';
 import type { UnchangedKeys } from '@fleetmq/shared';
 import { DomainError, isDomainError, isReplaced, OffsetConflictError, topicReplaced } from '@fleetmq/shared';
 import { type AppendCondition, judgeAppend } from '../../domain/append-condition.ts';
@@ -51,7 +51,6 @@ export class AppendConditions {
     const { condition, replica, duplicate } = append;
     const { expectedOffset, topicId, partitionCount, retainedOffset, unchanged } = condition;
     const { image } = this.#options;
-    requireLevel(image.cluster.features, appendLevel);
     if (isReplaced(topicId, replica.topicId)) throw topicReplaced(replica.topic);
     const actualCount = image.topicByName(replica.topic)?.partitionCount ?? 0;
     if (duplicate === undefined && partitionCount !== 0 && partitionCount < actualCount) {
@@ -87,10 +86,9 @@ export class AppendConditions {
 
   #admitKeys(append: ConditionalAppend, unchanged: UnchangedKeys): boolean {
     const { replica, rule, deadlineMs, refuse, retry, batchBytes } = append;
-    const { image, tails } = this.#options;
+    const { tails } = this.#options;
     const { offset, keys } = unchanged;
     const { endOffset } = replica.openLog();
-    requireLevel(image.cluster.features, unchangedKeysLevel);
     if (offset > endOffset) {
       void this.#reportPastEnd(append, endOffset);
       return false;

@@ -27,8 +27,6 @@ export type Content = Uint8Array | ProduceParams;
 interface BatchChecksOptions {
   readonly checksum: Checksum;
   readonly batchLimits: BatchLimits;
-  readonly namedTransactions: { readonly isEnabled: boolean };
-  readonly canStoreAppendTime: () => boolean;
 }
 
 export class BatchChecks {
@@ -52,8 +50,7 @@ export class BatchChecks {
     }
     assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
     const isTooOld = hasDefaultTimes && isFromSlowClock(batch.maxTimestampMs, now);
-    if (config.usesAppendTime || (isTooOld && this.#options.canStoreAppendTime()))
-      return { ...batch, usesAppendTime: true };
+    if (config.usesAppendTime || isTooOld) return { ...batch, usesAppendTime: true };
     if (ask.isOwn !== true) this.#recordTimes.onBatch(batch.maxTimestampMs, now, now.monotonicMs);
     try {
       assertTimestamp(batch.maxTimestampMs, now, config);
@@ -66,7 +63,7 @@ export class BatchChecks {
 
   #limitsFor(config: TopicConfig, ask: AppendRequest): BatchLimits {
     const batchBytesMax = ask.isTranscoded ? transcodingLimitsOf(config).inflatedBytesMax : config.maxMessageBytes;
-    const allowsTransactionalKey = Boolean(ask.transactionalId) && this.#options.namedTransactions.isEnabled;
+    const allowsTransactionalKey = Boolean(ask.transactionalId);
     const headersMax = config.mayHaveLargeRecords ? manyHeadersMax : this.#options.batchLimits.headersMax;
     const last = this.#limits;
     const isSame =

@@ -5,14 +5,7 @@
  * The caller's later batches for the partition wait too, to keep their order. Other callers do not.
  */
 import type { TransactionCaller } from '@fleetmq/coordinator';
-import {
-  hasLevel,
-  longIdsLevel,
-  namedTransactionsLevel,
-  partitionOfId,
-  type TopicImage,
-  transactionsTopic,
-} from '@fleetmq/metadata';
+import { partitionOfId, type TopicImage, transactionsTopic } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import type { ValidatedBatch } from '@fleetmq/record';
 import { transactionalIdsOf } from '@fleetmq/record';
@@ -72,11 +65,6 @@ export class NamedTransactions {
     this.#options = options;
   }
 
-  /** Whether the cluster has the level at which records can name their transaction, and a transaction's writes can have idempotency keys. */
-  get isEnabled(): boolean {
-    return hasLevel(this.#options.brokers.image.cluster.features, namedTransactionsLevel);
-  }
-
   /** Whether the batch must go through `admit`. */
   concerns(batch: ValidatedBatch): boolean {
     return !this.#waiting.isEmpty || this.#needsLookup(batch);
@@ -96,7 +84,7 @@ export class NamedTransactions {
   }
 
   #needsLookup(batch: ValidatedBatch): boolean {
-    return batch.namesTransaction === true && batch.attributes === 0 && this.isEnabled;
+    return batch.namesTransaction === true && batch.attributes === 0;
   }
 
   async #find(batch: ValidatedBatch, callerHash: number): Promise<TransactionCaller | undefined> {
@@ -116,11 +104,10 @@ export class NamedTransactions {
   /** ACLs are checked only afterward, because a caller that has lost its permission must be refused, and not have its name taken for a label. */
   *#groupByCoordinator(ids: Set<string>, topic: TopicImage): Steps<Map<BrokerId, string[]>> {
     const meter = new StepMeter();
-    const allowsLongIds = hasLevel(this.#options.brokers.image.cluster.features, longIdsLevel);
     const idsByBroker = new Map<BrokerId, string[]>();
     for (const id of ids) {
       if (meter.add()) yield;
-      if (coordinatedIdFault(id, allowsLongIds) !== undefined) continue;
+      if (coordinatedIdFault(id) !== undefined) continue;
       const brokerId = this.#options.brokers.leaderOf(topic.topicId, partitionOfId(id, topic.partitionCount));
       idsByBroker.getOrInsert(brokerId, []).push(id);
     }

@@ -63,14 +63,12 @@ export interface ProducerOptions {
   readonly clock: Clock;
   readonly bounds: ProduceBounds;
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
-  readonly namedTransactions: Pick<NamedTransactions, 'admit' | 'concerns' | 'isEnabled'>;
+  readonly namedTransactions: Pick<NamedTransactions, 'admit' | 'concerns'>;
   readonly sequencer: Pick<Sequencer, 'number' | 'confirmRetry'>;
   readonly verification: Pick<VerificationQueue, 'admit' | 'concerns'>;
   readonly bulkWrites: BulkWrites;
   readonly conditions: Pick<AppendConditions, 'admit'>;
   readonly schemas: Pick<SchemaEnforcer, 'check'>;
-  /** Whether the cluster has the level at which a batch can have its append time in place of its timestamps. */
-  readonly canStoreAppendTime: () => boolean;
   /** The limits on a batch other than its size, which is a topic setting. */
   readonly batchLimits: BatchLimits;
   /** Throws NOT_AVAILABLE while this broker is catching up or fenced, and SHUTTING_DOWN while it is stopping. */

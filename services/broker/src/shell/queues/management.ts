@@ -7,7 +7,7 @@ import { unreadAt } from './backlog.ts';
 import { changeAll, skippedOf } from './bulk-changes.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
-type JobAction = 'retry' | 'discard' | 'cancel';
+type JobAction = 'retry' | 'cancel';
 
 export interface JobChange {
   readonly count: number;
@@ -55,10 +55,7 @@ export async function describeQueue(runner: QueueRunner): Promise<QueueDescripti
   return description;
 }
 
-/**
- * Returns the number of jobs that changed, and the positions of those that the action does not apply to. `discard` is
- * `cancel` without running and unread jobs, which is all that a cluster can store below metadata.version 17.
- */
+/** Returns the number of jobs that changed, and the positions of those that the action does not apply to. */
 export async function changeJobs(
   runner: QueueRunner,
   action: JobAction,
@@ -78,10 +75,9 @@ export async function changeJobs(
 /** Only a job that has been read can be made due, so this reads up to the delayed ones, unless a limit or a failure stops it. */
 async function readDelayed(runner: QueueRunner, positions: readonly JobPosition[]): Promise<void> {
   const { table, capacity } = runner.queue;
-  const { wallMs, hasJobUpdates } = runner.moment();
+  const { wallMs } = runner.moment();
   const delayed: JobPosition[] = [];
-  for await (const { fields } of unreadAt(runner, hasJobUpdates ? positions : []))
-    if (fields.dueMs > wallMs) delayed.push(fields);
+  for await (const { fields } of unreadAt(runner, positions)) if (fields.dueMs > wallMs) delayed.push(fields);
   for (const position of delayed) capacity.readThrough(position);
   const countUnread = (): number =>
     delayed.reduce((sum, { partition, offset }) => sum + Math.max(0, offset + 1 - table.cursor(partition)), 0);
@@ -106,17 +102,15 @@ async function changeSome(
   skipsRunning: boolean,
 ): Promise<JobChange> {
   const { queue, readers } = runner;
-  const cancels = action === 'cancel';
   const keyOf = ({ partition, offset }: JobPosition): string => `${partition}:${offset}`;
   const unread = new Map<string, NewJob>();
-  for await (const { fields } of unreadAt(runner, cancels ? positions : [])) unread.set(keyOf(fields), fields);
+  for await (const { fields } of unreadAt(runner, action === 'cancel' ? positions : []))
+    unread.set(keyOf(fields), fields);
   const endOffsets = readers.map(({ highWatermark }) => highWatermark);
   const moment = runner.moment();
   const skipped = await skippedOf(runner, positions, (position) => {
     const { operations } = queue;
     if (action === 'retry') return operations.job(position).andThen(({ retry }) => retry(moment));
-    if (!cancels)
-      return operations.job(position).andThen(({ job, remove }) => job?.lease === undefined && remove(moment));
     return operations.cancellable(position).andThen(({ job, cancel }) => {
       const fields = unread.get(keyOf(position)) ?? job;
       return fields !== undefined && !(skipsRunning && job?.lease !== undefined) && cancel(fields, endOffsets);

@@ -128,7 +128,7 @@ export class QueueMaintenance {
 
   /** A page's changes are folded within this time, because its older records keep the errors of finished jobs. */
   get #stepDelayMs(): number {
-    return queueStepDelayMs(this.#runner.removalLagMs ?? never);
+    return queueStepDelayMs(this.#runner.removalLagMs);
   }
 
   #withinLag(delayMs: number): number {
@@ -147,14 +147,14 @@ export class QueueMaintenance {
   }
 
   async #store(): Promise<void> {
-    const { queue, removalLagMs } = this.#runner;
+    const { queue } = this.#runner;
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs >= this.#trimAtMs) {
       const delayMs = Math.min(Math.max(trimMsMin, (nowMs - this.#quietSinceMs) / 2), trimMsMax);
       // This time stays if trimming fails.
       this.#trimAtMs = nowMs + this.#withinLag(trimMsMin);
       this.#logLimits();
-      await this.#trimmer.run(removalLagMs === undefined ? undefined : this.#withinLag(trimMsMax) / 2);
+      await this.#trimmer.run(this.#withinLag(trimMsMax) / 2);
       if (this.#changedAtMs < nowMs) this.#trimAtMs = this.#hasRecords ? nowMs + this.#withinLag(delayMs) : never;
     }
     if (queue.table.hasChanges) await this.#runner.commit();

@@ -51,14 +51,9 @@ export interface QueueRunnerOptions
   readonly loads: Semaphore;
   readonly spills: Semaphore;
   readonly wall: BoundedWall;
-  /** Whether the cluster is secured, and at the level of end users' tokens. */
-  readonly hasEndUsers: () => boolean;
-  readonly hasJobOptions: () => boolean;
-  readonly hasJobUpdates: () => boolean;
-  readonly hasChangeRecords: () => boolean;
-  readonly hasSpilledIds: () => boolean;
+  readonly isSecured: boolean;
   readonly firstRun: () => number;
-  readonly removalLagMs: (topic: TopicImage) => number | undefined;
+  readonly removalLagMs: (topic: TopicImage) => number;
 }
 
 /** What a poll has done to the queue in memory. */
@@ -82,7 +77,7 @@ export class QueueRunner implements Disposable {
   readonly scheduler: Scheduler;
   readonly pager: Pager;
   readonly maintenance: QueueMaintenance;
-  removalLagMs: number | undefined;
+  removalLagMs: number = Number.POSITIVE_INFINITY;
   readonly #options: QueueRunnerOptions;
   readonly #stopping = new AbortController();
   readonly #waiters: WaitingPolls;
@@ -93,7 +88,6 @@ export class QueueRunner implements Disposable {
   readonly #announced = new WeakSet<Job>();
   #topic: TopicImage;
   #settings: QueueConfig;
-  #levels: Levels;
 
   /** Throws INVALID_REQUEST if the stored state cannot be decoded. */
   constructor(host: QueueHost, topic: TopicImage, options: QueueRunnerOptions) {
@@ -101,7 +95,6 @@ export class QueueRunner implements Disposable {
     this.#options = options;
     this.#topic = topic;
     this.#settings = effectiveQueueConfig(topic);
-    this.#levels = levelsOf(this.#options);
     const table = host.coordinator.open(topic.topicId);
     this.queue = new Queue(table, options.limits, this.#readMoment(), (event, job) => {
       this.events[event]++;
@@ -216,19 +209,14 @@ export class QueueRunner implements Disposable {
         problem ? Number.POSITIVE_INFINITY : highWatermark,
       ),
       unreadFromMs: this.readers.map((reader) => reader.unreadFromMs),
-      hasJobOptions: this.#levels.hasJobOptions,
-      hasJobUpdates: this.#levels.hasJobUpdates,
-      hasChangeRecords: this.#levels.hasChangeRecords,
-      hasSpilledIds: this.#levels.hasSpilledIds,
     };
   }
 
-  /** Applies the topic's current settings and partition count, and the cluster's feature levels. */
+  /** Applies the topic's current settings and partition count. */
   update(topic: TopicImage): void {
     const { signal } = this.#stopping;
     this.#topic = topic;
     this.#settings = effectiveQueueConfig(topic);
-    this.#levels = levelsOf(this.#options);
     this.removalLagMs = this.#options.removalLagMs(topic);
     while (this.readers.length < topic.partitionCount) {
       const reader = new JobReader({
@@ -239,7 +227,6 @@ export class QueueRunner implements Disposable {
         partitionCount: () => this.#topic.partitionCount,
         keptKeys: () => this.#keptKeys,
         rules: () => ({
-          ...this.#levels,
           priorityLevels: this.#settings.priorityLevels,
           order: this.#settings.order,
         }),
@@ -256,10 +243,8 @@ export class QueueRunner implements Disposable {
   }
 
   get #keptKeys(): KeptKeys {
-    const keepsResults = this.#settings.keepResultsMs > 0;
-    if (keepsResults && this.#levels.hasChangeRecords) return 'all-with-subjects';
-    if (!this.#options.hasEndUsers()) return 'none';
-    return keepsResults ? 'all' : 'of-end-users';
+    if (this.#settings.keepResultsMs > 0) return 'all';
+    return this.#options.isSecured ? 'of-end-users' : 'none';
   }
 
   #onRead(): void {
@@ -388,8 +373,6 @@ export class QueueRunner implements Disposable {
       readyCount,
       hasSuspects,
       keepsResults: keepResultsMs > 0,
-      hasLongDelays: this.#levels.hasJobOptions,
-      hasJobUpdates: this.#levels.hasJobUpdates,
       allowsPrefetch: !isPaused && !this.queue.isHeld && !rateLimit && !runningLimit,
     };
   }
@@ -546,15 +529,4 @@ export class QueueRunner implements Disposable {
     const text = `this broker no longer coordinates the queue ${this.#topic.name}`;
     return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50 });
   }
-}
-
-type Levels = Readonly<Record<'hasJobOptions' | 'hasJobUpdates' | 'hasChangeRecords' | 'hasSpilledIds', boolean>>;
-
-function levelsOf({ hasJobOptions, hasJobUpdates, hasChangeRecords, hasSpilledIds }: QueueRunnerOptions): Levels {
-  return {
-    hasJobOptions: hasJobOptions(),
-    hasJobUpdates: hasJobUpdates(),
-    hasChangeRecords: hasChangeRecords(),
-    hasSpilledIds: hasSpilledIds(),
-  };
 }

@@ -16,18 +16,9 @@ import {
 import {
   assertRestored,
   effectiveTopicConfig,
-  endUsersLevel,
-  hasLevel,
   isQueue,
-  jobChangesLevel,
-  jobOptionsLevel,
-  jobUpdatesLevel,
   type ListenerName,
   partitionOfId,
-  queuesLevel,
-  removalLevel,
-  requireLevel,
-  spilledIdsLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
@@ -35,7 +26,7 @@ import type { MemoryBudget } from '@fleetmq/shared';
 import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
 import { timeOfRestore } from '../../domain/backup/names.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
-import { queueStepDelayMs, removalLagMs } from '../../domain/removal-lag.ts';
+import { queueRemovalLagMs, queueStepDelayMs } from '../../domain/removal-lag.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
@@ -93,11 +84,6 @@ export class Queues implements Disposable {
     this.#runnerOptions = {
       ...options,
       limits: { ...defaultQueueLimits, memoryBytes: options.memoryBytes },
-      hasEndUsers: () => options.isSecured && hasLevel(options.watch.image.cluster.features, endUsersLevel),
-      hasJobOptions: () => hasLevel(options.watch.image.cluster.features, jobOptionsLevel),
-      hasJobUpdates: () => hasLevel(options.watch.image.cluster.features, jobUpdatesLevel),
-      hasChangeRecords: () => hasLevel(options.watch.image.cluster.features, jobChangesLevel),
-      hasSpilledIds: () => hasLevel(options.watch.image.cluster.features, spilledIdsLevel),
       firstRun: () => runsPerMs * (timeOfRestore(options.watch.image.cluster.origin?.restoreId ?? '') ?? 0),
       removalLagMs: (topic) => this.#removalLagMs(topic),
       wall: new BoundedWall(options.clock),
@@ -142,7 +128,6 @@ export class Queues implements Disposable {
     const { watch, latest, assertServing } = this.#options;
     assertServing();
     if (watch.image.topicByName(name) === undefined) await latest.reach();
-    requireLevel(watch.image.cluster.features, queuesLevel);
     this.#queueNamed(name);
     const host = await this.coordinators.hostOf(name, listener);
     const topic = this.#queueNamed(name);
@@ -179,19 +164,16 @@ export class Queues implements Disposable {
     );
   }
 
-  /** A queue's lag depends neither on its replication factor, nor on whether the backup is on. */
-  #removalLagMs(topic: TopicImage): number | undefined {
+  /** A queue's lag does not depend on its replication factor. */
+  #removalLagMs(topic: TopicImage): number {
     const { watch, backupRetentionMs: retentionMs } = this.#options;
-    const { cluster } = watch.image;
-    if (!hasLevel(cluster.features, removalLevel)) return undefined;
-    return removalLagMs(topic.name, effectiveTopicConfig(topic, cluster, 1), { isOn: true, retentionMs });
+    return queueRemovalLagMs(effectiveTopicConfig(topic, watch.image.cluster, 1), retentionMs);
   }
 
   #createCoordinator(): QueueCoordinator {
-    const { limits, hasJobUpdates, wall } = this.#runnerOptions;
+    const { limits, wall } = this.#runnerOptions;
     const sharedBytes = replayedBytesMax({ ...limits, loadedBytes: this.#memory.cachedBytesMax() });
-    const keptBytes = (queueCount: number): number =>
-      hasJobUpdates() ? Math.min(replayedBytesMax(limits), sharedBytes / queueCount) : Number.POSITIVE_INFINITY;
+    const keptBytes = (queueCount: number): number => Math.min(replayedBytesMax(limits), sharedBytes / queueCount);
     return new QueueCoordinator(keptBytes, { evictsResults: true, wallMs: () => wall.latestMs() });
   }
 

@@ -14,8 +14,8 @@ export interface RunningQueue {
   readonly readers: readonly JobReader[];
   readonly backlogIds: BacklogIds;
   readonly pager: Pager;
-  /** How long a finished job may stay on the disks. Undefined below metadata.version 22. */
-  readonly removalLagMs: number | undefined;
+  /** How long a finished job may stay on the disks. */
+  readonly removalLagMs: number;
   moment(): QueueMoment;
   wake(): void;
   commit(): Promise<void>;

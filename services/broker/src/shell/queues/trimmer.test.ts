@@ -9,7 +9,6 @@ test('the list names an erased unread job, but not the job that has taken its of
     runningMs: 0,
     wallMs: 9_000,
     settings: { leaseMs: 1, keepResultsMs: 0 },
-    hasJobOptions: true,
   };
   const queue = new Queue(new QueueCoordinator().open('t'), {}, moment, () => undefined);
   const erased = { partition: 0, offset: 2, key: 0, id: '', addedMs: 1, dueMs: 0, error: '' };

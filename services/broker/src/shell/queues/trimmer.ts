@@ -38,8 +38,8 @@ export class Trimmer {
     this.#peers = peers;
   }
 
-  /** Without a parked job, a list is sent only every `listMs`, which is undefined if the replicas do not sweep. */
-  async run(listMs: number | undefined): Promise<void> {
+  /** Without a parked job, a list is sent only every `listMs`. */
+  async run(listMs: number): Promise<void> {
     const { queue, readers, topic } = this.#runner;
     const steps: (() => Promise<void>)[] = [];
     this.#checkUntilMs = this.#runner.moment().nowMs + checkMs;
@@ -57,21 +57,19 @@ export class Trimmer {
     await Promise.all(steps.map((step) => step()));
   }
 
-  async #listOf(partition: number, reader: JobReader, listMs: number | undefined): Promise<JobList | undefined> {
+  async #listOf(partition: number, reader: JobReader, listMs: number): Promise<JobList | undefined> {
     const { queue, topic } = this.#runner;
-    const { nowMs, wallMs, hasJobOptions } = this.#runner.moment();
+    const { nowMs, wallMs } = this.#runner.moment();
     const last = this.#listed[partition] ?? { atMs: Number.NEGATIVE_INFINITY, jobCount: 0 };
     // A reader that has a problem may not have noticed that the log was shortened.
-    if (!hasJobOptions || reader.problem !== undefined || !reader.hasRecords) return undefined;
+    if (reader.problem !== undefined || !reader.hasRecords) return undefined;
     if (nowMs < last.atMs + pauseMsPerJob * last.jobCount) return undefined;
     const isParked = startsWithParked(queue, partition, wallMs);
-    const sweeps = listMs !== undefined;
-    if (!isParked && !(sweeps && nowMs >= last.atMs + listMs)) return undefined;
+    if (!isParked && nowMs < last.atMs + listMs) return undefined;
     const leaderEpoch = this.#peers.leaderEpochOf({ topicId: topic.topicId, partition });
-    const cancelled = sweeps ? await this.#cancelledOffsets(partition, reader, leaderEpoch) : undefined;
+    const cancelled = await this.#cancelledOffsets(partition, reader, leaderEpoch);
     const { runs, jobCount, hasHoles, isExact } = unfinishedRunsOf(queue, partition, cancelled);
     this.#listed[partition] = { atMs: nowMs, jobCount };
-    if (!sweeps && !hasHoles) return undefined;
     // Within its lease, a coordinator can commit without noticing that a successor has finished further jobs.
     const completeTimeMs = isExact && cancelled !== undefined ? Math.max(0, wallMs - queueLeaderLeaseMs) : 0;
     return { leaderEpoch, runs, completeTimeMs: BigInt(completeTimeMs), onlyForSweep: !(isParked && hasHoles) };

@@ -247,12 +247,11 @@ export class FollowerLink {
   /** Adds the messages of ready feeds to the group. Stops at a feed that needs its own request, and returns it. */
   #fill(group: MessageGroup): Feed | undefined {
     const nowMs = this.#options.clock.monotonicMs();
-    const mayGroup = this.#options.mayGroup();
     while (!group.isFull) {
       const feed = this.#turns.next(nowMs);
       if (feed === undefined) break;
       if (!feed.isCurrent || !feed.hasWork(nowMs)) continue;
-      if (!mayGroup || !this.#messages.addSmall(feed, nowMs, group)) return feed;
+      if (!this.#messages.addSmall(feed, nowMs, group)) return feed;
     }
     return undefined;
   }

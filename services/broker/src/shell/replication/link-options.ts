@@ -54,8 +54,6 @@ export interface ReplicatorOptions extends CatchUpThrottlesOptions {
   readonly brokerEpoch: () => number;
   /** Returns the version of this broker's metadata. */
   readonly metadataVersion: () => number;
-  /** Whether every broker understands requests that carry several partitions. */
-  readonly mayGroup: () => boolean;
   /** Returns undefined while the broker's address is unknown. */
   readonly addressOf: (brokerId: number) => FollowerAddress | undefined;
   readonly transportOf: (url: string) => LaneTransport;

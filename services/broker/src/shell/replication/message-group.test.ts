@@ -113,7 +113,7 @@ async function openLeader(partition: number, replicator: Replicator, { timers }:
   return replica;
 }
 
-async function startLink(t: TestContext, partitions: number, mayGroup = () => true) {
+async function startLink(t: TestContext, partitions: number) {
   const time = new HandClock();
   const follower = new Follower();
   const replicator = new Replicator({
@@ -128,7 +128,6 @@ async function startLink(t: TestContext, partitions: number, mayGroup = () => tr
     clusterId: () => 'c',
     brokerEpoch: () => 1,
     metadataVersion: () => 1,
-    mayGroup,
     addressOf: () => ({ url: 'http://follower', brokerEpoch: 1 }),
     transportOf: () => follower as unknown as LaneTransport,
   });
@@ -163,18 +162,6 @@ test('100 partitions cost one request, one response and a few readings of the cl
   assert.deepEqual(follower.sizes, { requests: [100], responses: [100] });
   assert.deepEqual(watermarks(), Array(100).fill(1));
   assert.ok(mock.callCount() < 10, `${mock.callCount()} readings`);
-});
-
-test('neither side groups below the feature level, which can be raised with messages in flight', async (t) => {
-  let mayGroup = false;
-  const { follower, append, watermarks } = await startLink(t, 3, () => mayGroup);
-  await append();
-  await follower.respond([{}, {}]);
-  mayGroup = true;
-  await append();
-  await follower.respond();
-  assert.deepEqual(follower.sizes, { requests: [1, 1, 1, 3], responses: [1, 1, 4] });
-  assert.deepEqual(watermarks(), [2, 2, 2]);
 });
 
 test('a failed, diverged or slow partition does not delay the others in its request', async (t) => {

@@ -1,4 +1,4 @@
-/** Collects the small messages of several feeds, which are then copied into one request (metadata.version 18). */
+/** Collects the small messages of several feeds, which are then copied into one request. */
 import type { RawMessage } from '@fleetmq/rpc';
 import { type BufferPool, type Lease, transientBytes } from '@fleetmq/shared';
 import { encodeReplicateGroup, type ReplicateMessage } from '../../wire/replicate.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RawMessage } from '@fleetmq/rpc';
 import { silentLogger } from '@fleetmq/shared';
-import { decodeReplicate, encodeReplicateAnswers, type ReplicateMessage } from '../../wire/replicate.ts';
+import { decodeReplicateGroup, encodeReplicateAnswers, type ReplicateMessage } from '../../wire/replicate.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { defaultLinkLimits } from './link-options.ts';
 import { Replicator } from './replicator.ts';
@@ -75,7 +75,7 @@ function refusingCall() {
   }
   const send = (message: RawMessage): boolean => {
     const pieces = 'pieces' in message ? message.pieces : [message];
-    asked.push(decodeReplicate(Buffer.concat(pieces as Uint8Array[])));
+    asked.push(...decodeReplicateGroup(Buffer.concat(pieces as Uint8Array[])));
     wake();
     return true;
   };
@@ -100,7 +100,6 @@ function replicatorOf(time: Time, follower = { brokerEpoch: 1 }): Replicator {
     moveLimitOf: () => undefined,
     clusterId: () => 'c',
     brokerEpoch: () => 1,
-    mayGroup: () => false,
     metadataVersion: () => 1,
     addressOf: () => ({ url: 'http://follower', ...follower }),
     transportOf: () => ({ rawBidi: refusingCall, unary }),

@@ -1,13 +1,6 @@
 /** Asks every broker which topics have the output of jobs. A fenced broker leads nothing, and the status lists its disk. */
 import { QueuePeerService } from '@fleetmq/gen/broker/queue';
-import {
-  effectiveQueueConfig,
-  hasLevel,
-  isQueue,
-  jobStreamsLevel,
-  type MetadataImage,
-  type TopicImage,
-} from '@fleetmq/metadata';
+import { effectiveQueueConfig, isQueue, type MetadataImage, type TopicImage } from '@fleetmq/metadata';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
 export interface StreamTopics {
@@ -27,9 +20,7 @@ export async function findStreamTopics(brokers: BrokerCalls, of: TopicImage, add
     ? { queue: of.name, topic: effectiveQueueConfig(of).streamTopic ?? '' }
     : { queue: '', topic: of.name };
   const request = { ...query, addedByMs: BigInt(addedByMs) };
-  const asked = hasLevel(image.cluster.features, jobStreamsLevel)
-    ? image.brokers().filter(({ state }) => state !== 'fenced')
-    : [];
+  const asked = image.brokers().filter(({ state }) => state !== 'fenced');
   const responses = await Promise.all(
     asked.map(({ brokerId }) => brokers.call(brokerId, QueuePeerService.method.surveyStreams, request, callTimeoutMs)),
   );

@@ -165,7 +165,7 @@ export class TieredLeader {
   async #sealOldest(from: number): Promise<number> {
     const log = this.#replica.openLog();
     const oldestEnd = (): number => earlyEnd(log.segmentAges().filter(({ endOffset }) => endOffset > from));
-    if (oldestEnd() === log.segmentAges().at(-1)?.endOffset && oldestEnd() > 0) await log.roll?.();
+    if (oldestEnd() === log.segmentAges().at(-1)?.endOffset && oldestEnd() > 0) await log.roll();
     return oldestEnd();
   }
 

@@ -3,7 +3,7 @@
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
 
-import { hasLevel, hasRemoteRecords, type RemoteLog, tieringLevel } from '@fleetmq/metadata';
+import { hasRemoteRecords, type RemoteLog } from '@fleetmq/metadata';
 import { type Clock, DomainError, type Offset, Semaphore, SupervisedTask } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
 import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
@@ -158,7 +158,6 @@ export class Tiering implements AsyncDisposable {
         ? `old records cannot be read, because the broker has no backup.url: they are in ${remote?.store}`
         : 'all records stay on the disks, because the broker has no backup.url';
     }
-    if (!this.#hasLevel) return 'all records stay on the disks until you run "fleetmq cluster upgrade"';
     let cause = state.leader && this.#tasks.get(state.leader)?.steps.problem;
     if (backup.isBehind) cause ??= 'the backup is behind (see "fleetmq backup status")';
     return (
@@ -171,11 +170,7 @@ export class Tiering implements AsyncDisposable {
 
   #isTiered({ remote, config }: Replica): boolean {
     if (hasRemoteRecords(remote)) return true;
-    return config.localRetention !== undefined && this.#options.backup.isOn && this.#hasLevel;
-  }
-
-  get #hasLevel(): boolean {
-    return hasLevel(this.#options.image.cluster.features, tieringLevel);
+    return config.localRetention !== undefined && this.#options.backup.isOn;
   }
 
   #taskOf(replica: Replica, leader: LeaderState): Task {

@@ -9,9 +9,7 @@ import {
 } from '@fleetmq/gen/broker/archive';
 import { SecurityEntrySchema } from '@fleetmq/gen/controller/security_state';
 import {
-  hasLevel,
   type MetadataSnapshotImage,
-  recordExpiryLevel,
   replicationFactorOf,
   type SecurityEntry,
   type SecurityKind,
@@ -37,7 +35,6 @@ export function archiveMetadata(metadata: MetadataSnapshotImage, deletions: Arch
     secured: (metadata.security ?? []).some(({ kind }) => kind === 'token-key'),
     brokerCount: metadata.brokers.length,
     deletions,
-    segmentRetention: !hasLevel(metadata.cluster.features, recordExpiryLevel),
   });
 }
 

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { securityKey } from '@fleetmq/metadata';
 import { Machine } from '../../testing/machine.ts';
-import { storableUser } from '../storable-user.ts';
 
 const bytes = new Uint8Array(32).fill(7);
 const user = (name) => ({
@@ -34,8 +33,8 @@ function machineAt(level) {
   return machine;
 }
 
-test('nothing is stored below metadata.version 6', () => {
-  assert.equal(machineAt(5).try(alter({ put: [user('a')] })), 'UNSUPPORTED_VERSION');
+test('a replay rejects what release 0.2.0 logged below metadata.version 6', () => {
+  assert.equal(machineAt(5).try(alter({ put: [user('a')] })), 'NOT_AVAILABLE');
 });
 
 test('each new password gets a new version', () => {
@@ -79,7 +78,7 @@ test('revocations are limited per principal, and dropped an hour after they expi
   );
 });
 
-test('revoked subjects need level 21, pass the limits of logouts, and cannot be removed while they are in force', () => {
+test('revoked subjects pass the limits of logouts, and cannot be removed while they are in force', () => {
   const revoked = (subject) => ({
     kind: 'subject-revocation',
     principal: 'User:a',
@@ -87,7 +86,6 @@ test('revoked subjects need level 21, pass the limits of logouts, and cannot be 
     version: 0,
     expiresAtMs: 0,
   });
-  assert.equal(machineAt(20).try(alter({ put: [revoked('ann')] })), 'UNSUPPORTED_VERSION');
   const machine = machineAt(21);
   const { security } = machine.image;
   const { revision } = security;
@@ -100,18 +98,6 @@ test('revoked subjects need level 21, pass the limits of logouts, and cannot be 
 });
 
 const sha512 = { storedKey: new Uint8Array(64).fill(1), serverKey: new Uint8Array(64).fill(2) };
-
-test('a new or restored user has keys for SCRAM-SHA-512 only from level 22', () => {
-  assert.equal(machineAt(21).try(alter({ put: [{ ...user('a'), sha512 }] })), 'UNSUPPORTED_VERSION');
-  for (const [level, keys] of [
-    [21, {}],
-    [22, { sha512 }],
-  ]) {
-    const machine = machineAt(level);
-    machine.do(alter({ put: [storableUser({ ...user('a'), sha512, version: 999 }, machine.image.cluster.features)] }));
-    assert.deepEqual(machine.image.security.list('user'), [{ ...user('a'), ...keys, version: machine.index }]);
-  }
-});
 
 test('adding keys for SCRAM-SHA-512 keeps the version, and undoes no concurrent change', () => {
   const machine = machineAt(22);

@@ -10,7 +10,6 @@
 import {
   compareText,
   equalValues,
-  hasLevel,
   type ImportPosition,
   importIdOf,
   laterPositions,
@@ -18,7 +17,6 @@ import {
   type MetadataEvent,
   type PartitionImage,
   parseImportMark,
-  restoreOutcomeLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
 import {
@@ -42,7 +40,7 @@ import type {
 } from '../commands.ts';
 import { chooseLeader, membersOf } from '../elect.ts';
 import { MoveTally } from '../moves.ts';
-import type { Applied, ApplyContext, MetadataView } from '../view.ts';
+import { type Applied, type ApplyContext, type MetadataView, metadataLevel } from '../view.ts';
 
 export function applyCreateTopic(view: MetadataView, command: CreateTopic): Applied<undefined> {
   const { name, topicId, assignments } = command;
@@ -82,7 +80,7 @@ export function applyFinishRestore(
   { timestampMs }: ApplyContext,
 ): Applied<undefined> {
   const { cluster } = view;
-  const keepsOutcome = hasLevel(cluster.features, restoreOutcomeLevel);
+  const keepsOutcome = metadataLevel(view) >= 20;
   const progress = new Map(imported.map(({ topicId, positions }) => [topicId, positions]));
   const events = view.topics().flatMap((before): MetadataEvent[] => {
     // The positions of a closed topic lag behind its logs, so they must not be taken for the ends of the copy.

@@ -10,7 +10,7 @@
 
 import type { MetadataEvent } from '@fleetmq/metadata';
 import { type DomainError, isDomainError, type LogIndex, unreachable } from '@fleetmq/shared';
-import { requireCommandLevel } from '../command-levels.ts';
+import { requireLoggedLevel } from '../command-levels.ts';
 import type { MetadataCommand, ResultOf } from '../commands.ts';
 import { withEligible } from '../eligible.ts';
 import { applyElectUnclean } from '../unclean.ts';
@@ -48,7 +48,7 @@ export function applyCommand<Command extends MetadataCommand>(
   context: ApplyContext,
 ): Outcome<ResultOf<Command>> {
   try {
-    requireCommandLevel(view.cluster.features, command);
+    requireLoggedLevel(view.cluster.features, command);
     const { events, result } = decide(view, command, context) as Applied<ResultOf<Command>>;
     return { events: withEligible(view, command, events), result };
   } catch (error) {

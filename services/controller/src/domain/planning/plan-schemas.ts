@@ -1,15 +1,13 @@
 /** Decides whether versions of a schema may be added or deleted. `capacity.ts` limits the cluster's total. */
 import {
-  applicationsLevel,
   effectiveTopicConfig,
-  requireLevel,
   requireSchema,
   type SchemaVersion,
   schemaBytesOf,
   schemaLimits,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { type Review, usesEarlyDraft } from '@fleetmq/schema/jobs';
+import type { Review } from '@fleetmq/schema/jobs';
 import { DomainError, LimitExceeded } from '@fleetmq/shared';
 import type { AlterSchemas } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
@@ -26,8 +24,8 @@ export function incompatible({ name }: TopicImage, findings: readonly Finding[])
   );
 }
 
-/** Throws INVALID_REQUEST for an internal topic, LIMIT_EXCEEDED if the versions do not fit, and UNSUPPORTED_VERSION. */
-export function planAddSchemas(view: MetadataView, topic: TopicImage, add: readonly SchemaVersion[]): AlterSchemas {
+/** Throws INVALID_REQUEST for an internal topic, and LIMIT_EXCEEDED if the versions do not fit. */
+export function planAddSchemas(topic: TopicImage, add: readonly SchemaVersion[]): AlterSchemas {
   const { name, internal, schemas = [] } = topic;
   if (internal) throw new DomainError('INVALID_REQUEST', `${name} is an internal topic, which cannot have a schema`);
   const { versionBytes, topicBytes, topicVersions } = schemaLimits;
@@ -40,9 +38,6 @@ export function planAddSchemas(view: MetadataView, topic: TopicImage, add: reado
     throw overLimit(
       `topic ${name} can keep ${topicVersions} schema versions of ${topicBytes} bytes in total: delete old versions`,
     );
-  }
-  if (add.some(usesEarlyDraft)) {
-    requireLevel(view.cluster.features, { ...applicationsLevel, what: 'a JSON Schema of draft-04 or draft-06' });
   }
   return { ...commandFor(topic), add };
 }

@@ -10,18 +10,14 @@ import {
   assertNoConflict,
   assertSafeForInternal,
   effectiveTopicConfig,
-  hasLevel,
   isInternalTopic,
   isQueue,
   isTopicSettingName,
   kafkaSettings,
   noBroker,
   normalizeTopicConfig,
-  normalizeTopicConfigFor,
   type PartitionImage,
   replicationFactorOf,
-  requireLevel,
-  serversLevel,
   type TopicImage,
   topicSettings,
   unknownTopicSetting,
@@ -88,7 +84,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
   const partitionCount = plan.partitionCount ?? (plan.assignments.length || 1);
   checkPartitionCount(partitionCount, Math.max(limits.partitionsPerTopicMax, internal ? internalPartitionsMax : 0));
   const assignments = chooseAssignments(view, plan, partitionCount, limits);
-  const config = normalizeTopicConfigFor(plan.config, { name, config: new Map() }, view.cluster);
+  const config = normalizeTopicConfig(plan.config, { name, config: new Map() });
   if (internal) assertSafeForInternal(name, config);
   validateTopicConfig(config, assignments[0]?.length ?? 0);
   // A restore must not fail because a cluster-wide default has changed since the topic was created.
@@ -102,7 +98,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
     config,
     internal,
     ...(restoreId !== undefined && { restoreId }),
-    ...(hasLevel(view.cluster.features, serversLevel) && choiceOf(view, plan, limits)),
+    ...choiceOf(view, plan, limits),
   };
 }
 
@@ -158,13 +154,9 @@ export function planAlterConfig(
   change: Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'> & TopicNaming & { readonly name: string | undefined },
 ): AlterConfig {
   const { name, remove, expectedVersion } = change;
-  const set = normalizeTopicConfigFor(change.set, view.topicByName(name ?? '') ?? { config: new Map() }, view.cluster);
+  const set = normalizeTopicConfig(change.set, view.topicByName(name ?? '') ?? { config: new Map() });
   const both = remove.find((setting) => set.has(setting));
   if (both !== undefined) throw new DomainError('INVALID_REQUEST', `${both} is both set and removed`);
-  if (expectedVersion !== undefined) {
-    const what = 'a conditional change of the cluster settings';
-    requireLevel(view.cluster.features, { name: 'metadata.version', level: 2, what });
-  }
   const topic = name === undefined ? undefined : requireTopicByName(view, name);
   refuseUnknown(remove, (topic ?? view.cluster).config);
   if (topic === undefined) {

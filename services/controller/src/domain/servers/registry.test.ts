@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { supportedFeatures } from '@fleetmq/metadata';
-import { Machine } from '../../testing/machine.ts';
 import { ServerModel } from '../../testing/servers.ts';
 import { decodeImage, encodeImage } from '../../wire/snapshot.ts';
 import { planAdmission, planInvitation } from './registry.ts';
@@ -62,8 +61,7 @@ test('a removed server can use neither its ID nor its invitation again', () => {
   assert.equal(admission(model, { machineHash: 'machine-2' }).servers.at(-1).serverId, 3);
 });
 
-test('invitations need level 22, are limited, and make room when they expire', () => {
-  assert.throws(() => planInvitation(Machine.at(21).image, {}, {}, 0), /cluster upgrade/);
+test('invitations are limited, and make room when they expire', () => {
   const model = new ServerModel();
   for (let count = 0; count < 64; count++) model.invite(`${count}`);
   assert.throws(() => model.invite('more'), { code: 'LIMIT_EXCEEDED' });

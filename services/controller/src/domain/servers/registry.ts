@@ -5,11 +5,9 @@
 import {
   type FeatureLevels,
   type InvitationImage,
-  requireLevel,
   type ServerImage,
   type ServerRegistry,
   serverPortOffsets,
-  serversLevel,
   unsupportedFeature,
 } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, LimitExceeded } from '@fleetmq/shared';
@@ -85,7 +83,6 @@ export function planInvitation(
   invitation: InvitationImage,
   nowMs: number,
 ): ServerRegistry {
-  requireLevel(view.cluster.features, serversLevel);
   const registry: ServerRegistry = view.cluster.servers ?? {
     revision: 0,
     servers: [{ ...inviter, machineHash: '', state: 'member' }],

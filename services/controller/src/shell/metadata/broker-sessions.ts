@@ -166,8 +166,7 @@ export class BrokerSessions implements Disposable {
     const life = { brokerId, brokerEpoch };
     if (!target.cancel) {
       // Callers poll until the drain is done, and a poll that changes nothing must not write to the log.
-      const isTold = metadataLevel(view()) < 3 ? state !== 'active' : drained === true;
-      if (isTold && drainWork(view(), broker).ready === 0) return ledBy(view(), brokerId);
+      if (drained === true && drainWork(view(), broker).ready === 0) return ledBy(view(), brokerId);
       await proposals.propose({ kind: 'drain-broker', ...life, keep: true }, signal);
     } else if (state === 'draining' || drained === true) {
       await proposals.propose({ kind: 'unfence-broker', ...life, cancelDrain: true }, signal);
@@ -323,7 +322,7 @@ export class BrokerSessions implements Disposable {
   async #drain(broker: BrokerImage, signal: AbortSignal): Promise<void> {
     const { brokerId, brokerEpoch, state, stopping } = broker;
     const view = this.#options.view();
-    const isTold = state === 'draining' && (stopping === true || metadataLevel(view) < 3);
+    const isTold = state === 'draining' && stopping === true;
     if (state === 'fenced' || (isTold && drainWork(view, broker).ready === 0)) return;
     await this.#options.proposals.propose({ kind: 'drain-broker', brokerId, brokerEpoch, stopping: true }, signal);
     if (!isTold) this.#options.logger.info({ broker: brokerId }, 'broker draining; transferring its leaderships');

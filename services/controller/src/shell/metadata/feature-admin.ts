@@ -6,12 +6,17 @@
  * A controller that joins between that query and the command is checked as it joins (`member-changes.ts`). An existing
  * one can lose support for a level only through a software downgrade, and it then refuses to run (`state-machine.ts`).
  */
-import { type FeatureLevels, type MetadataImage, supportedFeatures } from '@fleetmq/metadata';
-import { isDomainError, type Logger, type LogIndex } from '@fleetmq/shared';
+import {
+  type FeatureLevels,
+  type MetadataImage,
+  requireLevel,
+  servedLevel,
+  supportedFeatures,
+} from '@fleetmq/metadata';
+import type { Logger, LogIndex } from '@fleetmq/shared';
 import { previewCommand } from '../../domain/apply/apply.ts';
 import { type FeatureReport, type NodeFeatures, planFeatures, reportFeatures } from '../../domain/feature-levels.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
-import { planUpgrade } from '../../domain/planning/plan-upgrade.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { LinearReads } from '../raft/linear-reads.ts';
 import type { Proposals } from '../raft/propose.ts';
@@ -59,20 +64,14 @@ export class FeatureAdmin {
   async update(levels: FeatureLevels, { signal, validateOnly }: CallOptions): Promise<readonly FeatureReport[]> {
     const { leadership, proposals, image, appliedIndex, logger } = this.#options;
     leadership.requireReady();
+    requireLevel(image().cluster.features, { ...servedLevel, what: 'raising a level' });
     const command = planFeatures(await this.#report(signal), levels);
     previewCommand(image(), command, (appliedIndex() + 1) as LogIndex);
-    const { commands, ...remarks } = planUpgrade(image(), command);
     if (!validateOnly) {
-      for (const each of commands) {
-        await proposals.propose(each, signal).catch((error: unknown) => {
-          // A topic that has been deleted meanwhile needs no setting.
-          if (!isDomainError(error) || error.code !== 'TOPIC_NOT_FOUND') throw error;
-        });
-      }
-      logger.info({ audit: true, levels: Object.fromEntries(command.levels), ...remarks }, 'feature levels raised');
+      await proposals.propose(command, signal);
+      logger.info({ audit: true, levels: Object.fromEntries(command.levels) }, 'feature levels raised');
     }
-    const reports = await this.#report(signal);
-    return reports.map((report) => (report.name === 'metadata.version' ? { ...report, ...remarks } : report));
+    return await this.#report(signal);
   }
 
   async #report(signal: AbortSignal): Promise<readonly FeatureReport[]> {

@@ -3,15 +3,7 @@
  * the caller. The state is in the metadata, so a new watch can resume where another ended, even on a new leader.
  */
 
-import {
-  equalValues,
-  hasLevel,
-  type MetadataEvent,
-  type MetadataImage,
-  type ReassignmentImage,
-  requireLevel,
-  serversLevel,
-} from '@fleetmq/metadata';
+import { equalValues, type MetadataEvent, type MetadataImage, type ReassignmentImage } from '@fleetmq/metadata';
 import {
   type BrokerId,
   DomainError,
@@ -166,8 +158,7 @@ export class ReassignmentAdmin {
     return this.#options.capacity.run(
       call,
       (image, brokers): PlannedReassignment => {
-        requireLevel(image.cluster.features, { name: 'metadata.version', level: 2, what: 'reassigning replicas' });
-        const choice = hasLevel(image.cluster.features, serversLevel) && chosenBy && { chosenBy };
+        const choice = chosenBy && { chosenBy };
         return { kind: 'start-reassignment', reassignmentId: '', moves: plan(image, brokers), ...throttle, ...choice };
       },
       (planned) => this.#carryOut(planned, call),

@@ -4,13 +4,7 @@
  * still has the versions that were compared.
  */
 
-import {
-  requireLevel,
-  type SchemaVersion,
-  schemaCompatibilityOf,
-  schemasLevel,
-  type TopicImage,
-} from '@fleetmq/metadata';
+import { type SchemaVersion, schemaCompatibilityOf, type TopicImage } from '@fleetmq/metadata';
 import type { SchemaDefinition } from '@fleetmq/schema';
 import type { Review, ReviewJob, SchemaChecker } from '@fleetmq/schema/jobs';
 import { type Clock, DomainError, LimitExceeded } from '@fleetmq/shared';
@@ -52,7 +46,6 @@ export class SchemaAdmin {
   async check(name: string, candidate: SchemaDefinition, signal: AbortSignal, force = false): Promise<Reviewed> {
     const { leader, capacity, clock } = this.#options;
     const image = await leader.confirmed(signal);
-    requireLevel(image.cluster.features, schemasLevel);
     const topic = requireTopicByName(image, name);
     const mode = schemaCompatibilityOf(topic, image.cluster);
     const review = await this.#review({ candidate, earlier: topic.schemas?.toReversed() ?? [], mode, force });
@@ -64,7 +57,7 @@ export class SchemaAdmin {
       createdAtMs: Math.floor(clock.wallMs()),
       forced: review.findings.length > 0,
     };
-    const command = planAddSchemas(leader.image, topic, [schema]);
+    const command = planAddSchemas(topic, [schema]);
     capacity.check(command);
     return { ...review, topic, schema, command };
   }

@@ -14,7 +14,7 @@ import { SecurityMaintenance } from './security-maintenance.ts';
 const dayMs = 86_400_000;
 
 /** A leader whose proposals commit at once. `tick` runs one round. */
-function start({ level = 6, isSecured = true, administrator = undefined, resetsAdministrator = false } = {}) {
+function start({ level = 24, isSecured = true, administrator = undefined, resetsAdministrator = false } = {}) {
   const image = new MetadataImage();
   const cluster = { ...emptyCluster, clusterId: 'c', features: new Map([['metadata.version', level]]) };
   image.apply(1, [{ kind: 'cluster-changed', cluster }]);
@@ -109,12 +109,11 @@ test('an open cluster gets no keys, and an empty password is refused', async () 
   );
 });
 
-test('below metadata.version 6, the leader logs once why logins are unavailable', async () => {
+test('nothing is proposed before the migration', async () => {
   const { leader, tick } = start({ level: 5 });
   await tick();
   await tick();
-  assert.deepEqual([leader.commands, leader.logs.length], [[], 1]);
-  assert.match(leader.logs[0], /^nobody can log in: .* the cluster is at 5; restart in open mode and run/);
+  assert.deepEqual([leader.commands, leader.logs.length], [[], 0]);
 });
 
 test('a reset is retried until it commits, and then never repeated', async () => {

@@ -9,11 +9,12 @@
 import { create } from '@bufbuild/protobuf';
 import { UpsertScramUserRequestSchema } from '@fleetmq/gen/controller/admin';
 import {
+  hasLevel,
   keptPassword,
-  levelOf,
   resourceTypes,
   type SecurityEntry,
   securityKey,
+  servedLevel,
   type TokenKeyEntry,
   withoutKeptPassword,
 } from '@fleetmq/metadata';
@@ -28,7 +29,6 @@ import {
   SupervisedTask,
   type Timers,
 } from '@fleetmq/shared';
-import { storableUser } from '../../domain/storable-user.ts';
 import { userFromProto } from '../../wire/security.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
@@ -94,17 +94,8 @@ export class SecurityMaintenance implements Disposable {
     const { stateMachine, leadership, isSecured, administrator } = this.#options;
     const { cluster, security } = stateMachine.image;
     if (this.#isResetDue && !leadership.isLeader) await this.#takeOver();
-    if (!leadership.isReady || cluster.clusterId === '') return;
+    if (!leadership.isReady || !hasLevel(cluster.features, servedLevel)) return;
     if (this.#options.confirmsOpen === true) await this.#try('open the secured data', this.#open());
-    const level = levelOf(cluster.features, 'metadata.version');
-    if (level < 6) {
-      const needs = `users and tokens need metadata.version 6, and the cluster is at ${level}`;
-      const upgrade = 'run "fleetmq cluster upgrade"';
-      if (isSecured) this.#report('error', `nobody can log in: ${needs}; restart in open mode and ${upgrade}`);
-      else if (administrator !== undefined)
-        this.#report('warn', `cannot create the first administrator yet: ${needs}; ${upgrade}`);
-      return;
-    }
     if (this.#isResetDue && administrator !== undefined) {
       await this.#try('reset the administrator', this.#reset(administrator));
     } else if (security.list('user').length === 0) {
@@ -146,7 +137,7 @@ export class SecurityMaintenance implements Disposable {
 
   /** Stores the user, and ACLs that allow everything. */
   async #put({ name, password }: Administrator, { onlyIfNoUsers }: { onlyIfNoUsers: boolean }): Promise<void> {
-    const { proposals, random, stateMachine } = this.#options;
+    const { proposals, random } = this.#options;
     const secret = await password();
     const salt = random.bytes(16);
     const [credential, sha512] = await Promise.all([
@@ -156,7 +147,7 @@ export class SecurityMaintenance implements Disposable {
     const user = userFromProto(create(UpsertScramUserRequestSchema, { name, ...credential, sha512 }));
     const principal = `User:${name}`;
     const everything = { principal, host: '*', allow: true, operation: 'ALL', resourceName: '*', prefixed: false };
-    const put: SecurityEntry[] = [storableUser(user, stateMachine.image.cluster.features)];
+    const put: SecurityEntry[] = [user];
     for (const resourceType of resourceTypes) {
       put.push({ kind: 'acl', ...checkAcl({ ...everything, resourceType }), sequence: 0 });
     }

@@ -1,5 +1,5 @@
 /** Proposes the demotions and returns that `domain/slowness.ts` decides. A command that fails is retried at the next heartbeat. */
-import { type BrokerImage, demotionLevel, hasLevel, type SlowPart } from '@fleetmq/metadata';
+import type { BrokerImage, SlowPart } from '@fleetmq/metadata';
 import { type BrokerId, type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import { canDemoteFurther } from '../../domain/apply/apply-demotion.ts';
 import type { Heartbeat } from '../../domain/heartbeat.ts';
@@ -52,7 +52,7 @@ export class SlowBrokers {
   async onHeartbeat(broker: BrokerImage, { speed = unmeasured }: Heartbeat): Promise<void> {
     const { proposals, clock, logger } = this.#options;
     const view = this.#options.view();
-    if (broker.state === 'fenced' || !hasLevel(view.cluster.features, demotionLevel)) return;
+    if (broker.state === 'fenced') return;
     const slow = this.#slowness.judge(broker, speed, view.brokers(), clock.monotonicMs());
     if (this.#isProposing || (slow === broker.slow && (slow === undefined || this.#isSettled(view, broker)))) return;
     const { brokerId, brokerEpoch } = broker;

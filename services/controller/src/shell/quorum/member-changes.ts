@@ -12,7 +12,7 @@
  *
  * Source: Ongaro, dissertation (2014), chapter 4.
  */
-import { type FeatureLevels, requireLevel, unsupportedFeature } from '@fleetmq/metadata';
+import { type FeatureLevels, unsupportedFeature } from '@fleetmq/metadata';
 import { type ConfChangeType, type ConfStep, memberIds } from '@fleetmq/raft';
 import { type Clock, DomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
 import { type CatchUpRound, judgeLearner } from '../../domain/catch-up.ts';
@@ -127,16 +127,11 @@ export class MemberChanges implements Disposable {
     return member.controllerId;
   }
 
-  /**
-   * Like `add`, but the new controller replaces the old voter once it has caught up. Throws UNSUPPORTED_VERSION below
-   * metadata.version 2.
-   */
+  /** Like `add`, but the new controller replaces the old voter once it has caught up. */
   async replace(request: ReplaceRequest, signal: AbortSignal): Promise<number> {
     const { replacedId } = request;
-    const what = 'replacing a controller';
-    // Confirm leadership first. A lagging, joining or unknowingly deposed controller may have a stale feature level.
+    // Confirm leadership first. A lagging, joining or unknowingly deposed controller may have a stale membership.
     await this.#options.reads.read(signal);
-    requireLevel(this.#options.featuresInUse(), { name: 'metadata.version', level: 2, what });
     const member = await this.#newcomer(request, signal);
     const { driver } = this.#options;
     const plan = (): Addition => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { segmentGranularity, segmentMarker, supportedFeatures } from '@fleetmq/metadata';
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -37,7 +38,7 @@ class Fixture {
         },
       },
       leadership: this.leadership,
-      featuresInUse: () => new Map(),
+      featuresInUse: () => supportedFeatures,
       clock: nodeClock,
       timers: nodeTimers,
       pendingMax: 2,
@@ -64,22 +65,22 @@ describe('proposals', () => {
     const failure = { ...partition, brokerId, brokerEpoch: 1 as BrokerEpoch, needsNewEpoch: false };
     const expectedVersion = 1 as MetadataVersion;
     const cases: readonly (readonly [number, MetadataCommand])[] = [
-      [2, { kind: 'alter-config', topicId: undefined, set: new Map(), remove: [], expectedVersion }],
-      [2, { kind: 'start-reassignment', reassignmentId: 'r', moves: [] }],
-      [2, { kind: 'cancel-reassignment', reassignmentId: 'r' }],
-      [3, { kind: 'start-reassignment', reassignmentId: 'r', moves: [], bytesPerSecondMax: 1 }],
-      [3, { kind: 'elect-proven', replicas: [] }],
-      [3, { kind: 'fail-replica', ...failure, alsoFailed: [] }],
+      [5, { kind: 'elect-proven', replicas: [] }],
       [5, { kind: 'fail-replica', ...failure, alsoFailed: [2 as BrokerId] }],
-      [5, { kind: 'elect-unclean', ...partition, targetId: brokerId, partitionEpoch: 1 as PartitionEpoch }],
-      [6, { kind: 'alter-security', put: [], remove: ['key'], onlyIfNoUsers: false }],
+      [13, { kind: 'alter-config', topicId: partition.topicId, set: new Map([segmentMarker]), remove: [] }],
+      [20, { kind: 'alter-config', topicId: partition.topicId, set: new Map([segmentGranularity]), remove: [] }],
+      [24, { kind: 'alter-config', topicId: partition.topicId, set: new Map([['erasable', 'true']]), remove: [] }],
+      [24, { kind: 'alter-config', topicId: undefined, set: new Map(), remove: [], expectedVersion }],
+      [24, { kind: 'start-reassignment', reassignmentId: 'r', moves: [] }],
+      [24, { kind: 'elect-unclean', ...partition, targetId: brokerId, partitionEpoch: 1 as PartitionEpoch }],
+      [24, { kind: 'alter-security', put: [], remove: ['key'], onlyIfNoUsers: false }],
     ];
     for (const [needed, each] of cases) {
       let level = needed - 1;
       const fixture = new Fixture({ featuresInUse: () => new Map([['metadata.version', level]]) });
       fixture.lead();
       const message = new RegExp(`needs metadata.version ${needed}, and the cluster is at ${level}`);
-      await assert.rejects(fixture.proposals.submit(each), { code: 'UNSUPPORTED_VERSION', message });
+      await assert.rejects(fixture.proposals.submit(each), { code: 'NOT_AVAILABLE', message });
       assert.deepEqual(fixture.places, [], each.kind);
       level = needed;
       const proposed = fixture.proposals.submit(each);

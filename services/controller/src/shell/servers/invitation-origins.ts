@@ -1,14 +1,8 @@
 /**
  * An invitation is exchanged for the CA's key, so it must outlive neither its creator's right to invite nor that CA. Its origin is
- * recorded when it is created, and checked whenever it is used or listed. One from below metadata.version 23 has none.
+ * recorded when it is created, and checked whenever it is used or listed. One that an old release stored has none.
  */
-import {
-  hasLevel,
-  type InvitationImage,
-  type InvitationOrigin,
-  invitationOriginLevel,
-  type MetadataImage,
-} from '@fleetmq/metadata';
+import type { InvitationImage, InvitationOrigin, MetadataImage } from '@fleetmq/metadata';
 import { Authorizer, decodeSubject, encodeSubject, type Subject } from '@fleetmq/security';
 import { userOf } from '@fleetmq/security/gate';
 
@@ -26,8 +20,7 @@ export class InvitationOrigins {
   }
 
   /** In open mode, which has no CA, a caller has no rights to lose. */
-  originOf(creator: Subject | undefined): InvitationOrigin | undefined {
-    if (!hasLevel(this.#image().cluster.features, invitationOriginLevel)) return undefined;
+  originOf(creator: Subject | undefined): InvitationOrigin {
     const authorityHash = this.#authorityHash();
     if (creator === undefined || authorityHash === '') return { creator: '', creatorVersion: 0, authorityHash };
     return { creator: encodeSubject(creator), creatorVersion: this.#versionOf(creator), authorityHash };

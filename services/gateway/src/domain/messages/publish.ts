@@ -8,10 +8,10 @@ import {
   DomainError,
   isDomainError,
   jobDelayHeader,
-  jobDelayMaxMs,
   jobIdHeader,
   jobIntendedTimePrefix,
   jobPartitionKeyOf,
+  longJobDelayMaxMs,
   partitionOfKey,
   StepMeter,
   type Steps,
@@ -39,10 +39,6 @@ export interface Publication {
 
 export interface PublishTarget extends Pick<TopicConfig, 'compacts' | 'isQueue' | 'maxMessageBytes'> {
   readonly partitionCount: number;
-  /** The limit on a job's delay. Default: 30 days. */
-  readonly delayMaxMs?: number;
-  /** Whether the cluster is at metadata.version 22. */
-  readonly keepsIntendedTimes?: boolean;
   /** Chooses the partition for messages without a key, if the request has no idempotency key. */
   readonly anyPartition: () => number;
 }
@@ -126,7 +122,7 @@ type SizedRecord = Pick<NewMessage, 'key' | 'value' | 'headers'> & { readonly si
 
 function recordOf(
   message: NewMessage,
-  { compacts, isQueue, maxMessageBytes, delayMaxMs = jobDelayMaxMs, keepsIntendedTimes = false }: PublishTarget,
+  { compacts, isQueue, maxMessageBytes }: PublishTarget,
   capacity: number,
 ): SizedRecord {
   const { key, value } = message;
@@ -134,7 +130,7 @@ function recordOf(
   if (key === undefined && compacts) throw invalid('the topic is compacted, so each message needs a key');
   if (!isQueue && (message.jobId !== '' || message.delayMs > 0))
     throw invalid('job_id and delay need a queue, and this topic is not one');
-  const headers = isQueue ? jobHeadersOf(message, delayMaxMs, keepsIntendedTimes) : message.headers;
+  const headers = isQueue ? jobHeadersOf(message) : message.headers;
   const { headersMax } = defaultBatchLimits;
   if (headers.length > headersMax) throw invalid(`it has ${headers.length} headers; the limit is ${headersMax}`);
   let size = entryOverhead + (key?.length ?? 0) + (value?.length ?? 0);
@@ -145,17 +141,13 @@ function recordOf(
   throw new DomainError('RECORD_TOO_LARGE', text);
 }
 
-function jobHeadersOf(
-  { value, headers, jobId, delayMs, intendedMs }: NewMessage,
-  delayMaxMs: number,
-  keepsIntendedTimes: boolean,
-): RecordHeader[] {
+function jobHeadersOf({ value, headers, jobId, delayMs, intendedMs }: NewMessage): RecordHeader[] {
   if (value === undefined) throw invalid('a job cannot be a tombstone');
-  if (delayMs > delayMaxMs) throw invalid(`delay is ${delayMs} ms; the limit is ${delayMaxMs}`);
+  if (delayMs > longJobDelayMaxMs) throw invalid(`delay is ${delayMs} ms; the limit is ${longJobDelayMaxMs}`);
   const reserved = headers.find(({ key }) => key === jobDelayHeader || key === jobIdHeader);
   if (reserved !== undefined) throw invalid(`the header ${reserved.key} is reserved: use delay or job_id`);
   const all = [...headers];
-  const hasIntent = keepsIntendedTimes && intendedMs !== undefined;
+  const hasIntent = intendedMs !== undefined;
   if (hasIntent) all.push({ key: jobDelayHeader, value: utf8.encode(jobIntendedTimePrefix + intendedMs) });
   if (delayMs > 0 || hasIntent) all.push({ key: jobDelayHeader, value: utf8.encode(String(delayMs)) });
   if (jobId !== '') all.push({ key: jobIdHeader, value: utf8.encode(jobId) });

@@ -162,7 +162,7 @@ async function alter<Resource extends AlteredResource>(
       session.admit(alterTopicConfig, { name });
       const topic = await findTopic(name);
       const change = changeOf(resource, topic);
-      const set = toOwnSettings(change.set, session.image.cluster, fewestReplicas(session, topic));
+      const set = toOwnSettings(change.set, fewestReplicas(session, topic));
       const remove = change.remove.filter((each) => topic.config.has(each) && !set.has(each));
       if (set.size + remove.length === 0) return {};
       return session.call(alterTopicConfig, { name, set: Object.fromEntries(set), remove, validateOnly });

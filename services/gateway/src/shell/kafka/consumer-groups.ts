@@ -11,11 +11,10 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from '@fleetmq/kafka/messages';
-import { kafkaParityLevel, requireLevel } from '@fleetmq/metadata';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isTopicName, randomId } from '@fleetmq/shared';
 import { authorizedOperations } from './acls.ts';
-import { callGroups, clientOf, groupErrors, hasParityLevel, waitForSwitch } from './group-calls.ts';
+import { callGroups, clientOf, groupErrors, waitForSwitch } from './group-calls.ts';
 import type { Handler, KafkaCall } from './session.ts';
 
 const { heartbeatConsumerGroup, describeConsumerGroup } = KafkaGroupService.method;
@@ -51,7 +50,6 @@ export const consumerGroupHeartbeat: Handler<ConsumerGroupHeartbeatRequest, Cons
   const { session, version } = call;
   const { groupId, subscribedTopicNames: topics } = request;
   const result = await attempt(request.memberEpoch === specialEpochs.join ? joinErrors : heartbeatErrors, () => {
-    requireLevel(session.image.cluster.features, { ...kafkaParityLevel, what: 'group.protocol=consumer' });
     const rights = session.rights(heartbeatConsumerGroup);
     rights.require('READ', 'group', groupId);
     for (const topic of new Set(topics)) {
@@ -135,8 +133,6 @@ export const consumerGroupDescribe: Handler<ConsumerGroupDescribeRequest, Consum
     operation: 'DESCRIBE',
     errors: { UNAUTHORIZED: 'TOPIC_AUTHORIZATION_FAILED' },
     async serve(groupId, rights) {
-      if (!hasParityLevel(call.session))
-        throw new KafkaError('GROUP_ID_NOT_FOUND', `group "${groupId}" does not use group.protocol=consumer`);
       const { state, epoch, assignor, members } = await call.session.call(describeConsumerGroup, { groupId });
       return {
         groupState: consumerGroupStates[state],

@@ -4,12 +4,10 @@ import { errorCodes, RequestBudget } from '@fleetmq/kafka';
 import { partitionOfId } from '@fleetmq/metadata';
 import { Rights } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
-import { consumerGroupHeartbeat } from './consumer-groups.ts';
 import { callGroups } from './group-calls.ts';
 
 const image = {
   topicByName: () => ({ partitionCount: 2 }),
-  cluster: { features: new Map([['metadata.version', 12]]) },
 };
 const session = { image, rights: () => Rights.unrestricted, pace: () => undefined, warn: () => undefined };
 const groupIds = Array.from({ length: 20 }, (_, index) => `g${index}`);
@@ -35,10 +33,4 @@ test("the results of all groups share the request's budget", async () => {
   await assert.rejects(callGroups({ session, budget: new RequestBudget(10_000) }, groupIds, { serve }), {
     name: 'BudgetExceeded',
   });
-});
-
-test('below metadata.version 13, group.protocol=consumer is refused with the command that enables it', async () => {
-  const { errorCode, errorMessage } = await consumerGroupHeartbeat({ groupId: 'g' }, { session });
-  assert.equal(errorCode, errorCodes.UNSUPPORTED_VERSION);
-  assert.match(errorMessage, /needs metadata.version 13.*fleetmq cluster upgrade/);
 });

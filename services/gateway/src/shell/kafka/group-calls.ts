@@ -10,14 +10,7 @@ import {
   failureOf,
   KafkaError,
 } from '@fleetmq/kafka';
-import {
-  type AclOperation,
-  groupsTopic,
-  hasLevel,
-  kafkaParityLevel,
-  longIdsLevel,
-  partitionOfId,
-} from '@fleetmq/metadata';
+import { type AclOperation, groupsTopic, partitionOfId } from '@fleetmq/metadata';
 import { peerHost, type Rights } from '@fleetmq/security';
 import { coordinatedIdFault, isDomainError } from '@fleetmq/shared';
 import type { KafkaCall, KafkaSession } from './session.ts';
@@ -39,15 +32,10 @@ const clientIdLengthMax = 249;
 const switchRetryMs = 500;
 
 /** Call this before any other work for a group. Throws UNAUTHORIZED or a KafkaError. */
-export function authorizeGroup(session: KafkaSession, rights: Rights, operation: AclOperation, groupId: string): void {
+export function authorizeGroup(rights: Rights, operation: AclOperation, groupId: string): void {
   rights.require(operation, 'group', groupId);
-  const fault = idFault(session, groupId);
+  const fault = coordinatedIdFault(groupId);
   if (fault !== undefined) throw new KafkaError('INVALID_GROUP_ID', `the group ID ${fault}`);
-}
-
-/** Returns what is wrong with a group ID or a transactional ID, or undefined if it is valid. */
-export function idFault({ image }: KafkaSession, id: string): string | undefined {
-  return coordinatedIdFault(id, hasLevel(image.cluster.features, longIdsLevel));
 }
 
 /**
@@ -63,10 +51,6 @@ export async function waitForSwitch(
   warn({ groupId, reason: error.message }, 'Kafka group member waits for the members with the other protocol to leave');
   await node.upstreams.pause(switchRetryMs, socket.closed);
   throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', error.message);
-}
-
-export function hasParityLevel({ image }: KafkaSession): boolean {
-  return hasLevel(image.cluster.features, kafkaParityLevel);
 }
 
 /** Returns what a coordinator stores about a member's client. */
@@ -115,7 +99,7 @@ export async function callGroups<Result extends object>(
   const results = new Map<string, Failure>();
   for (const groupId of distinct) {
     try {
-      authorizeGroup(session, rights, operation, groupId);
+      authorizeGroup(rights, operation, groupId);
     } catch (error) {
       results.set(groupId, budget.charge(failureOf(error, groupErrors)));
     }

@@ -1,11 +1,11 @@
 /** Reads the offsets of groups. A group or partition that a request repeats is read and returned once. */
 import { KafkaGroupService } from '@fleetmq/gen/broker/kafka';
-import { ConsumerService, type OffsetResult } from '@fleetmq/gen/client/consumer';
+import type { OffsetResult } from '@fleetmq/gen/client/consumer';
 import { errorCodes, type Init } from '@fleetmq/kafka';
 import type { OffsetFetchRequest, OffsetFetchResponse } from '@fleetmq/kafka/messages';
 import type { Rights } from '@fleetmq/security';
 import { chunksOf, errorName, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
-import { callGroups, hasParityLevel } from './group-calls.ts';
+import { callGroups } from './group-calls.ts';
 import type { Handler, KafkaCall, KafkaSession } from './session.ts';
 
 type WantedGroup = OffsetFetchRequest['groups'][number];
@@ -20,8 +20,6 @@ const noOffset = -1n;
  * -1 makes it reset that partition, whereas this value, its OFFSET_STORED, makes it ask again. Other clients ignore it.
  */
 const unstableOffset = -1_000n;
-/** Below `kafkaParityLevel`, a fetch of stable offsets waits this long for an open transaction, and then fails. */
-const stableWaitMs = 2_000;
 
 /** Version 2 adds the group's error code, version 8 takes many groups, and version 9 names the member (KIP-848). */
 export const offsetFetch: Handler<OffsetFetchRequest, OffsetFetchResponse> = async (request, call) => {
@@ -90,13 +88,6 @@ function callCoordinator(
   requireStable: boolean,
 ): Promise<{ readonly offsets: readonly OffsetResult[] }> {
   const request = { groupId, partitions, requireStable };
-  if (!hasParityLevel(session)) {
-    return session.call(
-      ConsumerService.method.fetchOffsets,
-      request,
-      requireStable ? { deadlineMs: stableWaitMs } : {},
-    );
-  }
   const isMember = Boolean(memberId) || memberEpoch >= 0;
   const caller = { memberId: memberId ?? '', generation: memberEpoch };
   return session.call(fetchKafkaOffsets, isMember ? { ...request, caller } : request);

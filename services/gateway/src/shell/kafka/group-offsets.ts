@@ -19,7 +19,7 @@ import type {
 } from '@fleetmq/kafka/messages';
 import type { Rights } from '@fleetmq/security';
 import { chunksOf, DomainError, errorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
-import { authorizeGroup, callerOf, groupErrors, hasParityLevel } from './group-calls.ts';
+import { authorizeGroup, callerOf, groupErrors } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
 import { assertMayWrite, resolveIdentity, transactionErrors } from './transactions.ts';
 
@@ -73,12 +73,12 @@ async function commit(
   const whole = await attempt(errors, async () => {
     const rights = session.rights(commitClassicOffsets);
     kind.authorize?.();
-    authorizeGroup(session, rights, 'READ', groupId);
+    authorizeGroup(rights, 'READ', groupId);
     const refusalOf = await partitionChecks(session, rights, topics);
     const accepted: { topic: string; entry: Commit }[] = [];
     for (const { name: topic, partitions } of topics) {
       for (const entry of partitions) {
-        const refusal = refusalOf(topic, entry.partitionIndex) ?? valueRefusal(session, entry);
+        const refusal = refusalOf(topic, entry.partitionIndex) ?? valueRefusal(entry);
         if (refusal === undefined) accepted.push({ topic, entry });
         else codes.set(entry, refusal);
       }
@@ -109,10 +109,8 @@ async function commit(
   return { topics: topics.map(({ name, partitions }) => ({ name, partitions: partitions.map(resultOf) })) };
 }
 
-function valueRefusal(session: KafkaSession, { committedOffset, committedMetadata }: Commit): number | undefined {
-  if ((committedMetadata?.length ?? 0) > metadataLengthMax) return errorCodes.OFFSET_METADATA_TOO_LARGE;
-  const isPossible = committedOffset >= 0n && committedOffset <= Number.MAX_SAFE_INTEGER;
-  return isPossible || hasParityLevel(session) ? undefined : errorCodes.OFFSET_OUT_OF_RANGE;
+function valueRefusal({ committedMetadata }: Commit): number | undefined {
+  return (committedMetadata?.length ?? 0) > metadataLengthMax ? errorCodes.OFFSET_METADATA_TOO_LARGE : undefined;
 }
 
 /** Returns a function that gives the error code for a partition of `topics` that is denied or does not exist. */
@@ -144,7 +142,7 @@ async function partitionChecks(
 export const offsetDelete: Handler<OffsetDeleteRequest, OffsetDeleteResponse> = ({ groupId, topics }, { session }) =>
   attempt(groupErrors, async () => {
     const rights = session.rights(deleteClassicOffsets);
-    authorizeGroup(session, rights, 'DELETE', groupId);
+    authorizeGroup(rights, 'DELETE', groupId);
     const { members, protocolType } = await session.call(describeClassicGroup, { groupId });
     if (members.length > 0 && (protocolType || consumerProtocolType) !== consumerProtocolType) {
       throw new KafkaError('NON_EMPTY_GROUP', `group ${groupId} has members that are not consumers`);

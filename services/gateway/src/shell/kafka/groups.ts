@@ -37,7 +37,7 @@ export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (re
   const instanceId = request.groupInstanceId ?? '';
   const joinId = `${(instanceId || clientId).slice(0, 200).toWellFormed()}-${randomId(session.node.ports.random)}`;
   const result = await attempt({ ...groupErrors, LIMIT_EXCEEDED: 'GROUP_MAX_SIZE_REACHED' }, async () => {
-    authorizeGroup(session, session.rights(method.joinClassicGroup), 'READ', groupId);
+    authorizeGroup(session.rights(method.joinClassicGroup), 'READ', groupId);
     const { min, max } = sessionTimeoutMs;
     if (request.sessionTimeoutMs < min || request.sessionTimeoutMs > max) {
       throw new KafkaError('INVALID_SESSION_TIMEOUT', `session.timeout.ms must be between ${min} and ${max}`);
@@ -88,7 +88,7 @@ export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (re
 export const syncGroup: Handler<SyncGroupRequest, SyncGroupResponse> = (request, { session, budget }) =>
   attempt({ ...groupErrors, LIMIT_EXCEEDED: 'UNKNOWN_SERVER_ERROR' }, async () => {
     const { groupId, protocolType } = request;
-    authorizeGroup(session, session.rights(method.syncClassicGroup), 'READ', groupId);
+    authorizeGroup(session.rights(method.syncClassicGroup), 'READ', groupId);
     // Before version 5 the request has no protocol type, and the assignments of other types fail to decode.
     const mayBeConsumer = (protocolType ?? consumerProtocolType) === consumerProtocolType;
     const assignments = request.assignments.map((each) => ({
@@ -104,7 +104,7 @@ export const syncGroup: Handler<SyncGroupRequest, SyncGroupResponse> = (request,
 
 export const heartbeat: Handler<HeartbeatRequest, HeartbeatResponse> = (request, { session }) =>
   attempt(groupErrors, () => {
-    authorizeGroup(session, session.rights(method.heartbeatClassicGroup), 'READ', request.groupId);
+    authorizeGroup(session.rights(method.heartbeatClassicGroup), 'READ', request.groupId);
     return session.call(method.heartbeatClassicGroup, {
       groupId: request.groupId,
       caller: callerOf(request, request.generationId),
@@ -114,7 +114,7 @@ export const heartbeat: Handler<HeartbeatRequest, HeartbeatResponse> = (request,
 export const leaveGroup: Handler<LeaveGroupRequest, LeaveGroupResponse> = (request, { session, version }) =>
   attempt(groupErrors, async (): Promise<Init<LeaveGroupResponse>> => {
     const { groupId } = request;
-    authorizeGroup(session, session.rights(method.leaveClassicGroup), 'READ', groupId);
+    authorizeGroup(session.rights(method.leaveClassicGroup), 'READ', groupId);
     // A client may close its connection without waiting for the response.
     const { signal } = new AbortController();
     const leave = async ({ memberId, groupInstanceId }: MemberFields): Promise<number> => {

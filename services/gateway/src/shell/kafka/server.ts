@@ -6,9 +6,15 @@
  */
 
 import { BudgetExceeded, type TranscodingPorts } from '@fleetmq/kafka';
-import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
 import type { KafkaSocket } from '@fleetmq/rpc';
-import { isDomainError, type Logger, memoryBudgetLimit, memoryBudgetText, type Timer } from '@fleetmq/shared';
+import {
+  DomainError,
+  isDomainError,
+  type Logger,
+  memoryBudgetLimit,
+  memoryBudgetText,
+  type Timer,
+} from '@fleetmq/shared';
 import { type BrokerAddress, KafkaBrokers, soleNodeId } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';
@@ -82,7 +88,7 @@ export class KafkaServer {
       if (waiting > 0) this.#reportWaiting(waiting);
     });
     try {
-      requireLevel(node.watch.image.cluster.features, kafkaLevel);
+      if (!node.watch.isLoaded) throw new DomainError('NOT_AVAILABLE', 'the gateway has no metadata yet');
       await connection.run();
     } catch (error) {
       onFailure(error);

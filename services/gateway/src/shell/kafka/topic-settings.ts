@@ -11,11 +11,9 @@ import {
   describeTopicConfig,
   isTopicSettingName,
   kafkaSettings,
-  levelOf,
   longMax,
   type TopicImage,
   type TopicSetting,
-  topicSettingLevel,
   topicSettings,
 } from '@fleetmq/metadata';
 
@@ -57,17 +55,13 @@ const keepEveryRecord = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'ret
 /** Returns the settings to store, which the controllers then validate. Throws a KafkaError. */
 export function toOwnSettings(
   settings: readonly { readonly name: string; readonly value: string | null }[],
-  { features }: ClusterImage,
   replicationFactor: number,
 ): Map<string, string> {
   const own = new Map<string, string>();
   for (const { name, value: given } of settings) {
     if (given === null) throw new KafkaError('INVALID_CONFIG', `${name} has no value`);
     const value = name === 'cleanup.policy' ? toOwnPolicy(given) : toOwnValue(name, given.trim(), replicationFactor);
-    // Kafka Streams spells out defaults, which must also work before the cluster can store those settings.
-    const setting = isTopicSettingName(name) ? topicSettings[name] : kafkaSettings.get(name);
-    const isDefault = value.toLowerCase() === setting?.defaultValue?.toLowerCase();
-    if (!isDefault || topicSettingLevel(name) <= levelOf(features, 'metadata.version')) own.set(name, value);
+    own.set(name, value);
   }
   return own.get('cleanup.policy') === '' ? new Map([...own, ...Object.entries(keepEveryRecord)]) : own;
 }

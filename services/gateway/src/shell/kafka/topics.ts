@@ -97,7 +97,7 @@ async function createTopic(session: KafkaSession, topic: NewTopic, validateOnly:
     replicaCount = preview.topic?.partitions[0]?.replicas.length ?? 0;
   }
   const { cluster } = session.image;
-  const settings = toOwnSettings(topic.configs, cluster, replicaCount);
+  const settings = toOwnSettings(topic.configs, replicaCount);
   const created = await session.call(method.createTopic, {
     ...shape,
     config: Object.fromEntries(settings),

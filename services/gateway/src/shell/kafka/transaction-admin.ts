@@ -14,7 +14,6 @@ import { durationFromProto } from '@fleetmq/metadata/wire';
 import { isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import { isKnown } from '../../domain/locate.ts';
 import { mapEntries } from './entries.ts';
-import { hasParityLevel } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
 import { transactionErrors } from './transactions.ts';
 
@@ -69,7 +68,7 @@ export const listTransactions: Handler<ListTransactionsRequest, ListTransactions
       (producerIds.size === 0 || producerIds.has(each.producerId)) &&
       (durationFilter < 0n || !hasStarted(each) || (durationFromProto(each.age, 'age') ?? 0) > durationFilter);
     const openOnly = states.size > 0 && !Object.values(idleStates).some((state) => states.has(state));
-    const request = { openOnly, pageSize: hasParityLevel(session) ? 10_000 : 1_000, pageToken: '' };
+    const request = { openOnly, pageSize: 10_000, pageToken: '' };
     const transactionStates = [];
     do {
       const page = await session.call(ProducerService.method.listTransactions, request);

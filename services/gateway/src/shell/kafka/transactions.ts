@@ -27,9 +27,8 @@ import type {
   InitProducerIdResponse,
 } from '@fleetmq/kafka/messages';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { isDomainError, randomId } from '@fleetmq/shared';
+import { coordinatedIdFault, isDomainError, randomId } from '@fleetmq/shared';
 import { isKnown, locate } from '../../domain/locate.ts';
-import { idFault } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
 
 const { initTransaction, commitTransaction, abortTransaction } = ProducerService.method;
@@ -98,7 +97,7 @@ export const initProducerId: Handler<InitProducerIdRequest, InitProducerIdRespon
   };
   const result = await attempt(errors, async () => {
     if (transactionalId === null) return toKafkaIdentity(await session.call(initTransaction, {}));
-    const fault = idFault(session, transactionalId);
+    const fault = coordinatedIdFault(transactionalId);
     if (fault !== undefined) throw new KafkaError('INVALID_REQUEST', `the transactional ID ${fault}`);
     if (transactionTimeoutMs <= 0) throw new KafkaError('INVALID_TRANSACTION_TIMEOUT', 'the timeout must be positive');
     const init = {

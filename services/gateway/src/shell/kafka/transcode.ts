@@ -47,6 +47,6 @@ export async function transcode(
 
 function rethrowWithSetting(error: unknown): never {
   if (!isDomainError(error) || error.code !== 'RECORD_TOO_LARGE') throw error;
-  const advice = "from metadata.version 24, a topic's max.message.bytes above 3 MiB raises that limit to 15 MiB";
+  const advice = "a topic's max.message.bytes above 3 MiB raises that limit to 15 MiB";
   throw new DomainError(error.code, `${error.message}; ${advice}`, { cause: error });
 }

@@ -3,7 +3,7 @@
  * waits here with the start of an unfinished row, and still counts against `load.concurrent`.
  */
 
-import { isInternalTopic, partitionAclsLevel, requireLevel, type TopicImage } from '@fleetmq/metadata';
+import { isInternalTopic, type TopicImage } from '@fleetmq/metadata';
 import { callerOf, ownCallValues, rightsOf } from '@fleetmq/security/gate';
 import {
   DomainError,
@@ -108,10 +108,6 @@ export class Loads implements Disposable {
     await upstreams.lookFor([target]);
     const location = upstreams.locate(target);
     if (location.kind === 'missing') throw location.error;
-    if (spec.partition !== undefined) {
-      // An older gateway that took over the load would spread its records over all partitions.
-      requireLevel(upstreams.image.cluster.features, { ...partitionAclsLevel, what: 'a load into one partition' });
-    }
     return upstreams.image.topicByName(spec.topic) as TopicImage;
   }
 

@@ -7,7 +7,7 @@
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { IdleMemberService } from '@fleetmq/gen/broker/idle_members';
-import { groupsTopic, hasLevel, idleMembersLevel, partitionOfId } from '@fleetmq/metadata';
+import { groupsTopic, partitionOfId } from '@fleetmq/metadata';
 import { chunksOf, concatBytes, isDomainError } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import { encodeIdleMember, type IdleMemberName } from '../../wire/messages/idle-members.ts';
@@ -40,10 +40,6 @@ export class IdleMembers {
 
   constructor(upstreams: Upstreams) {
     this.#upstreams = upstreams;
-  }
-
-  get isAvailable(): boolean {
-    return hasLevel(this.#upstreams.image.cluster.features, idleMembersLevel);
   }
 
   /** Includes the member in every round from the next, which is at most `intervalMs` away. Returns its removal. */

@@ -5,7 +5,7 @@
 
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceBatchResponseSchema, type ProducePartitionResponse } from '@fleetmq/gen/client/producer';
-import { hasLevel, jobOptionsLevel, jobOrderLevel, newestSchema, type TopicImage } from '@fleetmq/metadata';
+import { newestSchema, type TopicImage } from '@fleetmq/metadata';
 import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -15,7 +15,6 @@ import {
   DomainError,
   fromErrorResponse,
   inSlices,
-  longJobDelayMaxMs,
   type Random,
   type RecordError,
 } from '@fleetmq/shared';
@@ -45,14 +44,7 @@ export async function publish(
   const topic = await findTopic(upstreams, publication.topic);
   const config = configOf(topic, upstreams.image.cluster);
   const anyPartition = (): number => writablePartition(deps, topic, rights);
-  const delays = hasLevel(upstreams.image.cluster.features, jobOptionsLevel) && { delayMaxMs: longJobDelayMaxMs };
-  const target = {
-    ...config,
-    ...delays,
-    keepsIntendedTimes: hasLevel(upstreams.image.cluster.features, jobOrderLevel),
-    partitionCount: topic.partitionCount,
-    anyPartition,
-  };
+  const target = { ...config, partitionCount: topic.partitionCount, anyPartition };
   const planning = inSlices(upstreams.timers, planBatches(publication, target));
   const batches = planning instanceof Promise ? await planning : planning;
   for (const { partition } of batches) rights.require('WRITE', 'topic', topic.name, partition);

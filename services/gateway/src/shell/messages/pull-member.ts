@@ -75,7 +75,7 @@ export class PullMember {
     const { memberEpoch, timeoutMs, positions } = this.cursor;
     const isUnchanged = memberEpoch > 0 && timeoutMs === this.#params.timeoutMs;
     const hasNoWork = positions.every(({ offset, hasMoved }) => offset !== undefined && !hasMoved);
-    this.#isDeferred = isUnchanged && hasNoWork && this.#params.waitMs > 0 && this.#deps.idleMembers.isAvailable;
+    this.#isDeferred = isUnchanged && hasNoWork && this.#params.waitMs > 0;
     if (!this.#isDeferred) await this.#resume();
   }
 
@@ -86,9 +86,9 @@ export class PullMember {
 
   /** Whether the member may wait with `whileIdle`. In a rebalance, it sends its own heartbeats, which are more frequent. */
   get canIdle(): boolean {
-    const { isAvailable, heartbeatMs = 0 } = this.#deps.idleMembers;
+    const { heartbeatMs = 0 } = this.#deps.idleMembers;
     const isSettled = (this.#intervalMs ?? heartbeatMs) >= heartbeatMs;
-    return isAvailable && isSettled && this.cursor.positions.every(({ offset }) => offset !== undefined);
+    return isSettled && this.cursor.positions.every(({ offset }) => offset !== undefined);
   }
 
   /** Leaves the heartbeats to the gateway during `wait`, whose signal aborts if the member must send one itself. */

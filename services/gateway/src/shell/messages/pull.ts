@@ -3,7 +3,7 @@
  * read is a warning as long as others can, and otherwise the call's error.
  */
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
-import { extendLevel, isQueue, requireLevel, sessionTimeoutLevel } from '@fleetmq/metadata';
+import { isQueue } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';
@@ -67,7 +67,6 @@ export class PullCall {
       if (!params.leave) await this.#fill(cursor);
       return this.#response(cursor, false);
     }
-    requireLevel(this.#deps.upstreams.image.cluster.features, sessionTimeoutLevel);
     const member = new PullMember(this.#deps, params, cursor, this.#page, this.#context);
     if (params.leave) return this.#response(undefined, false);
     if (params.extend) return await this.#extend(member);
@@ -97,7 +96,6 @@ export class PullCall {
 
   async #extend(member: PullMember): Promise<Pulled> {
     const { cursor } = member;
-    requireLevel(this.#deps.upstreams.image.cluster.features, extendLevel);
     await member.extend();
     if (this.#params.timeoutMs !== cursor.timeoutMs)
       this.#warnings.push(`extend cannot change processing_timeout, which remains ${cursor.timeoutMs} ms`);

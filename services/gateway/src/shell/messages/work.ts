@@ -3,7 +3,7 @@
  * with the cursor's request ID, so the coordinator gives a retry the jobs of a lost response.
  */
 import { type Job, JobState, type PollJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
-import { isQueue, jobUpdatesLevel, queuesLevel, requireLevel } from '@fleetmq/metadata';
+import { isQueue } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isThrottled } from '@fleetmq/security/gate';
@@ -78,9 +78,6 @@ export class WorkCall {
       throw invalid(`the cursor belongs to queue ${was}, not ${is}: send the same queue, or start without a cursor`);
     }
     const reports = reportsOf(given?.jobs ?? [], listed, extend);
-    // The coordinator would ignore it.
-    if (reports.some((report) => 'holdsQueue' in report && report.holdsQueue))
-      requireLevel(this.#deps.upstreams.image.cluster.features, { ...jobUpdatesLevel, what: 'hold_queue' });
     if (given !== undefined && (await this.#isDeleted(given))) return await this.#startOver(given);
     const topicId = await this.#findQueue();
     const cursor = given ?? newWorkCursor({ queue, topicId, workerId: this.#newId() });
@@ -133,7 +130,6 @@ export class WorkCall {
     const topic = await findTopic(upstreams, this.#params.queue);
     if (!isQueue(topic))
       throw invalid(`${topic.name} is a topic: read it with Pull, or create a queue with "fleetmq queue create"`);
-    requireLevel(upstreams.image.cluster.features, queuesLevel);
     return topic.topicId;
   }
 

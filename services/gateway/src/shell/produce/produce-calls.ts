@@ -1,7 +1,6 @@
 /** Forwards Produce, ProduceBatch and Append to the leaders. Record bytes pass through unchanged. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { requireLevel, unchangedKeysLevel } from '@fleetmq/metadata';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
@@ -61,7 +60,6 @@ export function produceOne(
 
 /** Forwards one AppendRequest. Failures are returned in the AppendResponse. */
 export function append(upstreams: Upstreams, head: AppendHead, context: CallContext): Promise<Uint8Array> {
-  if (head.unchanged !== undefined) requireLevel(upstreams.image.cluster.features, unchangedKeysLevel);
   const headers = forwardedHeaders(context);
   const send: SendOne = (leader, options) =>
     upstreams.transportTo(leader).rawUnary(ProducerService.method.append, head.request, { ...options, headers });

@@ -92,15 +92,10 @@ function isOvertaken({ history, newest }: ClusterBackup, { reportedMs }: Disaste
 }
 
 /** Reads what the leaders would append, and ends the open transactions as the plan says. */
-export async function rehearse(
-  backup: ClusterBackup,
-  timeMs: number | undefined,
-  random: Random,
-  image: MetadataImage = new MetadataImage(),
-): Promise<Restored> {
+export async function rehearse(backup: ClusterBackup, timeMs: number | undefined, random: Random): Promise<Restored> {
   const { archive } = backup;
   const request = { clusterId: archive.clusterId, topic: '', newName: '', replicationFactor: 0, config: new Map() };
-  const options = { own: archive, image, random, nowMs: 0, signal };
+  const options = { own: archive, image: new MetadataImage(), random, nowMs: 0, signal };
   const plan = await planRestore({ ...request, timeMs }, options);
   const logs = new Map<string, RestoredLog>();
   for (const { topic, ranges } of plan.topics) {
@@ -129,11 +124,10 @@ export async function rehearseNewest(
   objects: Map<string, Uint8Array>,
   clusterId: string,
   random: Random,
-  target?: MetadataImage,
 ): Promise<Restored | undefined> {
   const archive = new Archive(storeOf(objects), clusterId, nodeChecksum);
   const backup = (await listBackups(archive, signal)).find(({ isOwn }) => isOwn);
-  return backup && (await rehearse(backup, undefined, random, target));
+  return backup && (await rehearse(backup, undefined, random));
 }
 
 interface Rehearsal {

@@ -10,7 +10,6 @@ import {
   type Queue,
   type RunningJob,
 } from '@fleetmq/client';
-import { type ClusterImage, jobChangesLevel, MetadataImage } from '@fleetmq/metadata';
 import { assert, type Random } from '@fleetmq/shared';
 import { insist } from '../operations.ts';
 import { limitQueues } from '../queues/limits.ts';
@@ -32,13 +31,6 @@ const roundCount = 3;
 const finished = 'finished'.padEnd(300);
 const interrupted = 'interrupted';
 const rule = 'a restored queue has exactly its unfinished jobs';
-
-/** The metadata of an empty cluster that can restore change records. */
-export class EmptyTarget extends MetadataImage {
-  override get cluster(): ClusterImage {
-    return { ...super.cluster, features: new Map([[jobChangesLevel.name, jobChangesLevel.level]]) };
-  }
-}
 
 export class QueueTrial {
   step = 'the original parks jobs';
@@ -129,7 +121,7 @@ export class QueueTrial {
   /** Returns how many of the finished jobs a restore would have records of. */
   async #countBackedUp(site: Site): Promise<number> {
     await site.sync();
-    const restored = await rehearseNewest(this.#objects, site.clusterId, this.#random, new EmptyTarget());
+    const restored = await rehearseNewest(this.#objects, site.clusterId, this.#random);
     const frames = restored?.logs.get(partitionName({ topic: topicName, partition: 0 }))?.frames ?? [];
     return frames.flatMap(({ records }) => records).filter(({ value }) => value?.length === finished.length).length;
   }

@@ -14,7 +14,6 @@ import { ignoreErrors, neverMs } from '../queues/trials/trial.ts';
 import { type FleetWorld, partitionName } from '../world.ts';
 import { rehearse } from './disasters.ts';
 import { framesOf } from './ledger.ts';
-import { EmptyTarget } from './queue-trial.ts';
 import { type Item, RemovalModel, removalRules, removalTopics } from './removal-model.ts';
 import { Site } from './site.ts';
 import { storeOf } from './store.ts';
@@ -176,7 +175,7 @@ export class RemovalTrial {
     const { archive, history, newest } = backup;
     const betweenMs = Math.floor(history.firstMs + this.#random.next() * (newest.timeMs - history.firstMs));
     const wantedMs = oneOf(this.#random, [undefined, history.firstMs, betweenMs]);
-    const { plan, logs } = await rehearse(backup, wantedMs, this.#random, new EmptyTarget());
+    const { plan, logs } = await rehearse(backup, wantedMs, this.#random);
     const { time, problems = [] } = plan.summary ?? {};
     const missing = problems.find(({ startOffset, endOffset }) => startOffset < endOffset);
     if (missing !== undefined) this.#world.fail('safety', removalRules.keeps, missing.reason);

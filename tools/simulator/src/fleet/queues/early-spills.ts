@@ -17,7 +17,7 @@ export function spillEarly({ scheduler }: FleetWorld, idsMin: number): Disposabl
   const isDue = (memory: QueueMemory): boolean => {
     const runner = runners.get(memory);
     if (runner === undefined || scheduler.time.nowMs < (restsUntilMs.get(memory) ?? 0)) return false;
-    return runner.queue.index.rememberedCount >= idsMin && runner.moment().hasSpilledIds === true;
+    return runner.queue.index.rememberedCount >= idsMin;
   };
   const undo = together(
     method(QueueRunner.prototype, 'apply').withArguments((args, runner) => {

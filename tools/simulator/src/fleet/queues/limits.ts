@@ -4,8 +4,8 @@ import type { QueueSeed } from './seed.ts';
 
 export type LimitsSeed = Pick<QueueSeed, 'lookAhead' | 'loadedBytes' | 'trials'>;
 
-/** The trial "parked" passes these, which stop a queue below metadata.version 21. */
-const parkingLimits = { blockedMax: 20, parkedMax: 20 };
+/** The trial "parked" passes this limit, which must not stop a queue. */
+const parkingLimits = { blockedMax: 20 };
 
 /** It applies to the brokers that start before it is disposed. */
 export function limitQueues(seed: LimitsSeed): Disposable {

@@ -95,10 +95,9 @@ function prefixesAndSpills(seed: number): Pick<QueueSeed, 'siblings' | 'hasPoiso
 export function queues(seed: number): QueuesSeedPart {
   const random = seededRandom(seed ^ 0x9e0e5);
   const pick = (...values: readonly number[]): number => oneOf(random, values);
-  const isAtLevel20 = seed % 3 !== 0;
+  const hasJobOptions = seed % 3 !== 0;
   const trials = seed % 3 === 2 ? trialNames.filter((_, index) => (Math.floor(seed / 3) + index) % 3 === 0) : [];
   const loadedBytes = [undefined, 0, 0, 8_192, 0, undefined, 0][seed % 7];
-  const startsAtLevel21 = seed % 4 === 1 && !trials.includes('removed') && !trials.includes('erasure');
   return {
     queue: {
       partitions: pick(1, 2, 3),
@@ -116,18 +115,15 @@ export function queues(seed: number): QueuesSeedPart {
       keepsResults: random.next() < 0.5,
       hasSchedules: random.next() < 0.5,
       parksJobs: seed % 3 === 1,
-      hasJobOptions: isAtLevel20,
+      hasJobOptions,
       runningLimit: seed % 6 === 2 ? 8 : undefined,
       prefetch: seed % 5 < 2 ? 6 : 0,
-      // At level 21, a page with a running job stays in memory, so the main queue evicts little.
-      trials: startsAtLevel21 && trials.length === 0 ? ['urgent'] : trials,
-      removalLagMs: trials.includes('erasure') || (isAtLevel20 && seed % 5 > 2) ? 8_000 : undefined,
+      trials,
+      removalLagMs: trials.includes('erasure') || (hasJobOptions && seed % 5 > 2) ? 8_000 : undefined,
       tearRate: pick(0, 0.01, 0.03),
       loadMaxMs: pick(0, 10, 60),
       ...prefixesAndSpills(seed),
     },
-    ...(isAtLevel20 && { upgrade: undefined }),
-    ...(startsAtLevel21 && { upgrade: { fromLevel: 21, afterMs: pick(5_000, 10_000, 15_000) } }),
     hasSmallCaches: loadedBytes === undefined && trials.length > 0,
     // Jobs are due by the coordinator's wall clock, so one that jumps runs them early.
     fleetFaults: [...new Set(fleetSeed(seed).fleetFaults.map((kind) => (kind === 'clock-jump' ? 'kill' : kind)))],

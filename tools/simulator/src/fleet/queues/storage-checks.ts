@@ -14,15 +14,13 @@ import {
   rankOf,
 } from '@fleetmq/coordinator';
 import type { JobTable } from '@fleetmq/coordinator/sim';
-import { hasLevel, jobChangesLevel } from '@fleetmq/metadata';
-import type { Reference } from '../../controllers/reference.ts';
 import { method, patch, together } from '../../mutants/mutant.ts';
 import type { FleetWorld } from '../world.ts';
 
 /** The records of pages and changes that one coordinator has applied, by their offsets. */
 type StateLog = Map<number, Uint8Array>;
 
-export function checkStorage(world: FleetWorld, reference: Reference): Disposable {
+export function checkStorage(world: FleetWorld): Disposable {
   const logs = new WeakMap<QueueCoordinator | JobTable, StateLog>();
   const logOf = (owner: QueueCoordinator | JobTable): StateLog => {
     const log = logs.get(owner) ?? new Map();
@@ -34,7 +32,6 @@ export function checkStorage(world: FleetWorld, reference: Reference): Disposabl
       const [{ slot, value }, logOffset = 0] = args;
       if (value === undefined || slot === cursorsSlot || partNameOf(value) === undefined) return args;
       logOf(coordinator).set(logOffset, new Uint8Array(value));
-      if (!hasLevel(reference.image.cluster.features, jobChangesLevel)) judgeOldFormat(world, value);
       return args;
     }),
     method(QueueCoordinator.prototype, 'open').withAnswer((table, coordinator) => {
@@ -50,14 +47,6 @@ export function checkStorage(world: FleetWorld, reference: Reference): Disposabl
     }),
   );
   return { [Symbol.dispose]: undo };
-}
-
-function judgeOldFormat({ counts, fail }: FleetWorld, value: Uint8Array): void {
-  const name = partNameOf(value);
-  counts.add('jobs: records checked below level 22');
-  const isOld = name?.isChange === false && name.version === 0;
-  if (isOld && foldPage(value, []).jobs.every(({ backlog }) => backlog === undefined)) return;
-  fail('safety', 'a queue stores nothing of level 22 below it', `it has stored ${JSON.stringify(name)}`);
 }
 
 /** A job with a key, a suspect and a job of another partition may have other reasons to wait. */

@@ -66,13 +66,6 @@ function countPaging(count: Count): () => void {
         count('pages read again after a replay');
       }
     }),
-    method(Queue.prototype, 'advance').withArguments((args, { table, schedule }) => {
-      if (args[0].hasChangeRecords && !table.storesChanges) {
-        count('pages evicted at the change to level 22', countEvicted(table));
-        count('running at the change to level 22', schedule.running.size);
-      }
-      return args;
-    }),
   );
 }
 

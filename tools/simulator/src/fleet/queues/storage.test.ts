@@ -20,12 +20,9 @@ async function assertCovers(fixed: FleetRunOptions['fixed'], script: FleetScript
   assert.deepEqual(missing, []);
 }
 
-test('queues change from level 21 to 22 while jobs run and pages are evicted', async () => {
+test('queues store changes, and fold and evict pages, while jobs run', async () => {
   const fixed = light({ isSteady: true, trials: ['urgent'], loadedBytes: 0, loadMaxMs: 30 });
-  await assertCovers({ ...fixed, upgrade: { fromLevel: 21, afterMs: 2_500 } }, failOver, [
-    'records checked below level 22',
-    'running at the change to level 22',
-    'pages evicted at the change to level 22',
+  await assertCovers(fixed, failOver, [
     'change records',
     'pages folded',
     'pages evicted in part',

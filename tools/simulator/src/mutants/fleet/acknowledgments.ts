@@ -30,7 +30,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   },
   {
     name: 'group-of-the-first',
-    about: 'only the first partition of a replication message arrives, as at a broker below level 18',
+    about: 'only the first partition of a replication message arrives',
     caughtBy: 'all replicas are in sync and equal within a bounded time',
     fixed: { upgrade: undefined, partitions: 6, faultsMs: 5_000 },
     apply: () =>

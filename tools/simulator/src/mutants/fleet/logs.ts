@@ -5,6 +5,7 @@ import {
   encodeCommand,
   joinEntryData,
   type MetadataCommand,
+  type StateMachine,
   splitEntryData,
 } from '@fleetmq/controller/sim';
 import { Bookkeeper, EpochCache, LogState } from '@fleetmq/log/sim';
@@ -23,13 +24,11 @@ import {
 
 const { disk: foldersNotSynced } = liar(/^partitions\/[^/]+$/);
 
-/**
- * Makes all disks look identical and intact. From metadata.version 4, the previous incarnation's broker epoch would
- * distinguish them.
- */
-function withoutDisks(command: MetadataCommand): MetadataCommand {
-  if (command.kind === 'set-cluster-id') return { ...command, features: new Map([['metadata.version', 3]]) };
-  return command.kind === 'register-broker' ? { ...command, diskId: 'the same', cleanShutdown: true } : command;
+/** Makes all disks look identical and intact. */
+function withoutDisks(command: MetadataCommand, view: StateMachine['view']): MetadataCommand {
+  if (command.kind !== 'register-broker') return command;
+  const previousBrokerEpoch = view.broker(command.brokerId)?.brokerEpoch ?? command.previousBrokerEpoch;
+  return { ...command, diskId: 'the same', cleanShutdown: true, previousBrokerEpoch };
 }
 
 export const logMutants: readonly FleetMutant[] = [
@@ -102,9 +101,9 @@ export const logMutants: readonly FleetMutant[] = [
     caughtBy: 'every electable replica has all committed records',
     fixed: { fleetFaults: ['wiped-disk', 'isolate'], faultEveryMs: 2_000 },
     apply: () =>
-      patchCommands((entry) => {
+      patchCommands((entry, { view }) => {
         const { timestampMs, command } = splitEntryData(entry.data);
-        const believed = withoutDisks(decodeCommand(command));
+        const believed = withoutDisks(decodeCommand(command), view);
         return { ...entry, data: joinEntryData({ timestampMs, command: encodeCommand(believed) }) };
       }),
   },

@@ -8,7 +8,7 @@
  */
 
 import { LocationNoteSchema } from '@fleetmq/gen/broker/archive';
-import { hasLevel, isTiered, tieringLevel } from '@fleetmq/metadata';
+import { isTiered } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, SupervisedTask, type Supervision } from '@fleetmq/shared';
 import { type Heartbeat, mayBeRunning, silenceMs } from '../../../domain/backup/heartbeats.ts';
@@ -145,7 +145,6 @@ export class CloneGuard {
 
   get #isNeeded(): boolean {
     const { image } = this.#options.watch;
-    if (!this.#options.files.isSupported || !hasLevel(image.cluster.features, tieringLevel)) return false;
     return this.#hasRemoteLogs || this.#rival !== undefined || image.topics().some(({ config }) => isTiered(config));
   }
 

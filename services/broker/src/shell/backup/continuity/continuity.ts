@@ -216,7 +216,7 @@ export class Continuity {
     const token = [...Object.values(note), ...brokers].join();
     if (this.#noted.get(name) === token) return true;
     try {
-      if (!files.isSupported || !(await files.write(BackupNoteSchema, name, note))) return false;
+      if (!(await files.write(BackupNoteSchema, name, note))) return false;
       this.#noted.set(name, token);
       return true;
     } catch (error) {

@@ -69,7 +69,7 @@ export class Identity {
    */
   async recordOrigin({ summary, automatic }: RestorePlan): Promise<ClusterOrigin | undefined> {
     const { files } = this.#options;
-    if (!summary?.wholeCluster || summary.source?.own || !files.isSupported) return undefined;
+    if (!summary?.wholeCluster || summary.source?.own) return undefined;
     const { restoreId, clusterId, time } = summary;
     const origin = { restoreId, clusterId, timeMs: BigInt(time ? timestampMs(time) : 0), automatic };
     await files.write(ArchiveOriginSchema, 'origin', origin);
@@ -99,9 +99,8 @@ export class Identity {
   }
 
   /** Returns the identity to store with the term's next point. */
-  next({ metadata, startedMs }: Term, newOrigin: ArchiveOrigin | undefined): ArchiveIdentity | undefined {
-    const { name, hostName = '', files, clock } = this.#options;
-    if (!files.isSupported) return undefined;
+  next({ metadata, startedMs }: Term, newOrigin: ArchiveOrigin | undefined): ArchiveIdentity {
+    const { name, hostName = '', clock } = this.#options;
     const last = metadata?.identity;
     const origin = latestOf([last?.origin, newOrigin]);
     return create(ArchiveIdentitySchema, {

@@ -4,7 +4,7 @@
  * detect one. The backup's status reports the task's `problem`.
  */
 
-import { backupRestoreIdOf, correctedClockLevel, hasLevel } from '@fleetmq/metadata';
+import { backupRestoreIdOf } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { Clock, Logger } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared';
@@ -61,8 +61,7 @@ export class ExpirySchedule extends SupervisedTask {
     const { archive, expireReplaced, clones, watch, retentionMs, logger, signal } = this.#options;
     const remote = { live: watch.image.snapshot(), isAllowed: async () => clones?.allowsRemoteExpiry() ?? true };
     if (clones !== undefined && !(await clones.allowsExpiry())) return;
-    const followsCorrections = hasLevel(watch.image.cluster.features, correctedClockLevel);
-    const horizonMs = followsCorrections ? this.#wall.horizonMs(retentionMs) : undefined;
+    const horizonMs = this.#wall.horizonMs(retentionMs);
     const objects = await expire(archive(), nowMs - retentionMs, nowMs, signal, remote, horizonMs);
     if (objects > 0) logger.debug({ objects }, 'deleted expired backup objects');
     await expireReplaced(nowMs - retentionMs);

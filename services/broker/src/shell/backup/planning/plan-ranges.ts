@@ -2,15 +2,7 @@
  * Decides which offsets of each partition a restore reads, which of them it borrows (reads in place until they are
  * copied), and which the backup lacks.
  */
-import {
-  borrowingLevel,
-  effectiveTopicConfig,
-  hasLevel,
-  isQueue,
-  isTiered,
-  normalizeTopicConfig,
-  type TopicImage,
-} from '@fleetmq/metadata';
+import { effectiveTopicConfig, isQueue, isTiered, normalizeTopicConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { afterRemote, keyOf, neverComplete, type Range, withNewestCopies } from '../../../domain/backup/position.ts';
 import { sourceOf } from '../../../domain/backup/window.ts';
@@ -93,11 +85,11 @@ export async function withinRetention(
 /** Returns the ranges to borrow. The restored topics read those remote logs in place until they have copied them. */
 export async function chooseBorrowed(
   topics: readonly TopicDraft[],
-  { own, image, localBytesMax = 0 }: PlannerOptions,
+  { own, localBytesMax = 0 }: PlannerOptions,
   notes: string[],
   reader: ReaderOptions,
 ): Promise<ReadonlySet<Range>> {
-  if (own === undefined || !hasLevel(image.cluster.features, borrowingLevel)) return new Set();
+  if (own === undefined) return new Set();
   const tiered = topics.flatMap(({ config, ranges }) => (isTiered(config) ? ranges : []));
   const ranges = await borrowableRanges(tiered, reader);
   const bytes = ranges.reduce((sum, { remote }) => sum + (remote ? remote.endBytes - remote.startBytes : 0), 0);

@@ -3,17 +3,13 @@ import type { ArchiveMetadata, ArchiveTopic, RestorePlan } from '@fleetmq/gen/br
 import {
   isTiered,
   type MetadataImage,
-  normalizeTopicConfigFor,
-  partitionAclsLevel,
-  requireLevel,
+  normalizeTopicConfig,
   securityKey,
-  segmentSettingAt,
+  segmentGranularity,
   type TopicImage,
-  topicSettingLevel,
   validateTopicConfig,
 } from '@fleetmq/metadata';
 import { securityEntryFromProto, topicFromMessage } from '@fleetmq/metadata/wire';
-import { certificateNamedBy, hasKafkaRules, requireOperationLevel } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 import { activeBrokers, listed, type RestoreRequest, type TopicDraft } from './plan-request.ts';
 import type { ChosenPoints } from './restore-points.ts';
@@ -30,13 +26,6 @@ export function settingsOf(
   notes: string[],
 ): Pick<TopicDraft, 'config' | 'replicationFactor'> {
   const { name, config: own } = imageOf(topic);
-  // The controllers would lower this setting instead of refusing it, but the topic's large records would remain.
-  const level = topicSettingLevel('max.message.bytes', own.get('max.message.bytes'));
-  requireLevel(image.cluster.features, {
-    name: 'metadata.version',
-    level,
-    what: `restoring the large records of ${name}`,
-  });
   // A topic that had a replica on every broker may have been limited by its cluster's size. For example, a single server's
   // topic gets three replicas if this cluster has three brokers.
   const wasLimited = topic.replicationFactor >= metadata.brokerCount;
@@ -55,10 +44,8 @@ export function settingsOf(
     config.set('min.insync.replicas', String(replicationFactor));
     notes.push(`min.insync.replicas of ${name} is lowered to ${replicationFactor}.`);
   }
-  const bySegment = segmentSettingAt(image.cluster.features);
-  if (bySegment !== undefined && predatesRecordExpiry(own, metadata)) config.set(...bySegment);
-  for (const [setting, value] of normalizeTopicConfigFor(request.config, { name, config }, image.cluster))
-    config.set(setting, value);
+  if (predatesRecordExpiry(own, metadata)) config.set(...segmentGranularity);
+  for (const [setting, value] of normalizeTopicConfig(request.config, { name, config })) config.set(setting, value);
   const policy = config.get('cleanup.policy') ?? (isTiered(own) ? undefined : metadata.clusterConfig['cleanup.policy']);
   if (isTiered(config) && (policy ?? 'delete') !== 'delete') {
     config.delete('remote.storage.enable');
@@ -92,14 +79,6 @@ export function clusterEntriesOf(
   const { kept = [], security = [] } = Object.groupBy(metadata.security, (entry) =>
     image.security.has(securityKey(securityEntryFromProto(entry))) ? 'kept' : 'security',
   );
-  // The required `metadata.version` is checked now, because rules are restored in several requests. If the controllers
-  // refused a later one, an allow rule could be left without the deny rule that restricts it.
-  if (security.some(({ entry }) => entry.case === 'partitionAcl'))
-    requireLevel(image.cluster.features, partitionAclsLevel);
-  const rules = security.map(securityEntryFromProto).filter((entry) => entry.kind === 'acl');
-  for (const rule of rules) requireOperationLevel(image.cluster.features, rule);
-  if (!hasKafkaRules(image) && rules.some(({ principal }) => certificateNamedBy(principal)))
-    notes.push('ACLs for whole certificate subjects apply only after "fleetmq cluster upgrade".');
   const users = kept.flatMap(({ entry }) => (entry.case === 'user' ? [entry.value.name] : []));
   if (users.length > 0) notes.push(`These users already exist and keep their passwords: ${listed(users)}.`);
   const settings = Object.entries(metadata.clusterConfig).filter(([name]) => !image.cluster.config.has(name));

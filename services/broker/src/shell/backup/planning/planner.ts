@@ -5,7 +5,7 @@
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type RestorePlan, RestorePlanSchema } from '@fleetmq/gen/broker/archive';
-import { compareText, hasLevel, isBackedUp, isQueue, jobUpdatesLevel, type TopicImage } from '@fleetmq/metadata';
+import { compareText, isBackedUp, isQueue, type TopicImage } from '@fleetmq/metadata';
 import { topicStateMessage } from '@fleetmq/metadata/wire';
 import { randomId } from '@fleetmq/shared';
 import { keyOf, type Range } from '../../../domain/backup/position.ts';
@@ -51,9 +51,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const sources = await withCopies(stored, backup, signal);
   const problems = new Problems();
   const reader = { ...backup, signal };
-  // Below this `metadata.version`, a broker of an older release may take over the restore. It would not follow a
-  // reference to a queue's state in the backup, so the plan itself must hold every queue's state.
-  const queues = new QueueStates({ isInPlan: !hasLevel(image.cluster.features, jobUpdatesLevel) });
+  const queues = new QueueStates();
   const { cut, completedCount, groups, hasMisdated } = await findCut(sources, points, problems, queues, reader);
   if (hasMisdated) warnOfMisdated(points, notes);
   if (completedCount > 0)
@@ -74,7 +72,6 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
       ];
     })
     .sort((a, b) => compareText(a.name, b.name));
-  for (const { source } of whole) queues.requireLevelOf(source, image);
   const topics = await withinRetention(whole, request, options, notes, reader);
   const borrowed = await chooseBorrowed(topics, options, notes, reader);
   await addMissing(topics, borrowed, problems, reader);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { QueueStates } from './queue-states.ts';
 
 test('a plan has only the offsets of a state, however small it is', () => {
-  const states = new QueueStates({ isInPlan: false });
+  const states = new QueueStates();
   const range = {
     startOffset: 0,
     endOffset: 5,
@@ -27,15 +27,4 @@ test('a plan has only the offsets of a state, however small it is', () => {
       [undefined, [1n]],
     ],
   );
-});
-
-test('a page that has a version is restored only from metadata.version 22', () => {
-  const states = new QueueStates({ isInPlan: false });
-  states.apply({ topicId: 'old', slot: 1, value: Uint8Array.of(0x2a, 0) }, 0, {});
-  states.apply({ topicId: 'new', slot: 1, value: Uint8Array.of(0x38, 1, 0x2a, 0) }, 1, {});
-  const check = (topicId, level) =>
-    states.requireLevelOf({ topicId, name: 'q' }, { cluster: { features: new Map([['metadata.version', level]]) } });
-  check('old', 21);
-  check('new', 22);
-  assert.throws(() => check('new', 21), { code: 'UNSUPPORTED_VERSION', message: /queue q .*cluster upgrade/ });
 });

@@ -4,17 +4,8 @@
  * of erased jobs.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import {
-  cursorsSlot,
-  decodeQueueRecord,
-  isSpilled,
-  isVersioned,
-  QueueCoordinator,
-  QueueCopy,
-  type QueueRecord,
-} from '@fleetmq/coordinator';
+import { cursorsSlot, decodeQueueRecord, QueueCoordinator, QueueCopy, type QueueRecord } from '@fleetmq/coordinator';
 import type { PlannedTopicSchema, StoredQueueState } from '@fleetmq/gen/broker/archive';
-import { jobChangesLevel, type MetadataImage, requireLevel, spilledIdsLevel, type TopicImage } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import type { Range } from '../../../domain/backup/position.ts';
@@ -28,51 +19,21 @@ interface FoundQueue {
   /** The offset of each slot's latest record. A slot is one separately stored part of the queue's state. */
   readonly slots: Map<number, number>;
   cursors: Uint8Array | undefined;
-  /** Whether it was written at metadata.version 22. */
-  isVersioned: boolean;
-  /** Likewise, at 23. */
-  isSpilled: boolean;
 }
 
 /** The value of a slot, after the index of its queue. */
 export type QueueValue = [queue: number, value: Uint8Array];
 
 export class QueueStates {
-  readonly #isInPlan: boolean;
-  readonly #inPlan = new QueueCoordinator();
   readonly #queues = new Map<string, FoundQueue>();
-
-  /** With `isInPlan`, the plan has the values themselves, as brokers before metadata.version 21 need. */
-  constructor(options: { readonly isInPlan: boolean }) {
-    this.#isInPlan = options.isInPlan;
-  }
 
   /** Applies one record of a queue's state. Records must come in log order. */
   apply(record: QueueRecord, offset: number, range: Range): void {
     const { topicId, slot, value } = record;
-    const queue = this.#queues.get(topicId) ?? {
-      range,
-      slots: new Map(),
-      cursors: undefined,
-      isVersioned: false,
-      isSpilled: false,
-    };
-    this.#queues.set(topicId, queue);
+    const queue = this.#queues.getOrInsertComputed(topicId, () => ({ range, slots: new Map(), cursors: undefined }));
     if (slot === cursorsSlot) queue.cursors = value;
-    else if (value !== undefined) {
-      queue.isVersioned ||= isVersioned(value);
-      queue.isSpilled ||= isSpilled(value);
-    }
     if (value === undefined) queue.slots.delete(slot);
     else queue.slots.set(slot, offset);
-    if (this.#isInPlan) this.#inPlan.apply(record);
-  }
-
-  /** Throws UNSUPPORTED_VERSION if the target may have brokers that cannot read this queue's state. */
-  requireLevelOf({ topicId, name }: TopicImage, target: Pick<MetadataImage, 'cluster'>): void {
-    const what = `the state of the queue ${name} in this backup`;
-    if (this.#queues.get(topicId)?.isSpilled) requireLevel(target.cluster.features, { ...spilledIdsLevel, what });
-    if (this.#queues.get(topicId)?.isVersioned) requireLevel(target.cluster.features, { ...jobChangesLevel, what });
   }
 
   /** Returns the plan's fields for one queue. `endOffsets` says where each of its partitions ends after the restore. */
@@ -81,7 +42,7 @@ export class QueueStates {
     endOffsets: readonly number[],
   ): Pick<MessageInitShape<typeof PlannedTopicSchema>, 'queueState' | 'storedQueueState'> {
     const queue = this.#queues.get(topicId);
-    if (queue === undefined || this.#isInPlan) return { queueState: this.#inPlan.snapshot(topicId, endOffsets) };
+    if (queue === undefined) return { queueState: new QueueCoordinator().snapshot(topicId, endOffsets) };
     const offsets = [...queue.slots].flatMap(([slot, offset]) => (slot === cursorsSlot ? [] : offset));
     return {
       storedQueueState: {

@@ -113,7 +113,7 @@ export class RestoreDriver {
         await this.#backUp();
         break;
       default:
-        await this.#save(this.machine.recordWith(action.change), signal);
+        await this.#save(this.machine.recordWith(action.change));
     }
     return { kind: 'performed', action };
   }
@@ -185,9 +185,9 @@ export class RestoreDriver {
     );
   }
 
-  #save({ createdVersion, skipped, ...rest }: StepRecord, signal: AbortSignal): Promise<void> {
+  #save({ createdVersion, skipped, ...rest }: StepRecord): Promise<void> {
     const fields = { ...rest, createdVersion: BigInt(createdVersion), skipped: skipped.map(problemMessage) };
-    return this.#options.plans.saveRecord(this.#restoreId, create(RestoreRecordSchema, fields), signal);
+    return this.#options.plans.saveRecord(this.#restoreId, create(RestoreRecordSchema, fields));
   }
 
   #logFinished(): void {

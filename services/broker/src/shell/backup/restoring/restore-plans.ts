@@ -1,7 +1,7 @@
 /**
  * Stores the plan of each restore and the record of its finished steps. They are written to this broker's disk and
  * copied to the other brokers in service. A failed copy is only logged, so a later coordinator may find an outdated
- * record. Below `metadata.version` 14, which introduced those files, they go to the cluster's own backup store instead.
+ * record. Release 0.3.0 put them in the cluster's own backup store, where they are still found.
  */
 import { create, type DescMessage, type MessageShape } from '@bufbuild/protobuf';
 import {
@@ -26,12 +26,12 @@ export class RestorePlans {
     this.#own = own;
   }
 
-  savePlan(plan: RestorePlan, signal: AbortSignal): Promise<void> {
-    return this.#write(RestorePlanSchema, `${plan.summary?.restoreId}.plan`, plan, signal);
+  async savePlan(plan: RestorePlan): Promise<void> {
+    await this.#files.write(RestorePlanSchema, `${plan.summary?.restoreId}.plan`, plan);
   }
 
-  saveRecord(restoreId: string, record: RestoreRecord, signal: AbortSignal): Promise<void> {
-    return this.#write(RestoreRecordSchema, `${restoreId}.record`, record, signal);
+  async saveRecord(restoreId: string, record: RestoreRecord): Promise<void> {
+    await this.#files.write(RestoreRecordSchema, `${restoreId}.record`, record);
   }
 
   /** Rejects with BACKUP_NOT_FOUND if neither a broker in service nor the store has the plan. */
@@ -56,17 +56,6 @@ export class RestorePlans {
     let [record] = copies.toSorted((a, b) => b.revision - a.revision);
     if (isInStore) record ??= await this.#readStored(RestoreRecordSchema, name, signal);
     return { plan, record: withAllSkips(record ?? create(RestoreRecordSchema), copies) };
-  }
-
-  async #write<Schema extends DescMessage>(
-    schema: Schema,
-    name: string,
-    message: MessageShape<Schema>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const own = this.#own();
-    if (this.#files.isSupported || own === undefined) await this.#files.write(schema, name, message);
-    else await own.write(schema, own.keyOf('restores', name), message, signal);
   }
 
   async #readStored<Schema extends DescMessage>(

@@ -181,7 +181,7 @@ async function start(source: ClusterBackup, options: SelfRestoreOptions): Promis
     { clusterId: source.clusterId, asOf: formatTime(source.lastMs), notes },
     'restoring the backup onto the empty disk',
   );
-  await backup.plans.savePlan(planned, signal);
+  await backup.plans.savePlan(planned);
   await backup.restores.start(restoreId, false, signal);
   return restoreId;
 }

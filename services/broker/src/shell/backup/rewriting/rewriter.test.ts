@@ -31,7 +31,6 @@ class Leader {
   round = 0;
   nowMs = dayMs;
   corruptOffset = -1;
-  isEnabled = true;
 
   constructor(log, config) {
     this.log = log;
@@ -57,7 +56,6 @@ class Leader {
       checksum,
       conditions,
       periodMs: () => dayMs,
-      isEnabled: () => this.isEnabled,
     });
     const budgets = { limits: { bytes: 65_536, ageMs: dayMs }, budgetMs: 1, baseBudgetMs: 1 };
     const partitions = { find: () => this.replica };
@@ -196,15 +194,6 @@ for (const [name, corrupt, left] of [
     assert.equal(room.position.cleanTimeMs, cleanTimeMs);
   });
 }
-
-test('nothing is rewritten until the feature level is raised', async () => {
-  const room = await chat(1);
-  room.isEnabled = false;
-  await room.erase('user0');
-  assert.deepEqual((await room.nextDay()).putBytes, []);
-  room.isEnabled = true;
-  assert.equal((await room.nextDay()).putBytes.length, 1);
-});
 
 test('rewritten chunks are not trusted after an overridden hold', async () => {
   const room = await chat(1);

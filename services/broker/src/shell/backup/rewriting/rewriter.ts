@@ -23,7 +23,6 @@ export interface RewriterOptions {
   readonly checksum: Checksum;
   readonly conditions?: Pick<Conditions, 'note'> | undefined;
   readonly periodMs: (replica: Job['replica']) => number;
-  readonly isEnabled: () => boolean;
 }
 
 export interface RewriteRound {
@@ -71,7 +70,7 @@ export class Rewriter {
 
   /** The log of a tiered partition also lacks the records that it has offloaded. */
   #appliesTo({ cleanTimeMs, replica }: Job): boolean {
-    return cleanTimeMs !== undefined && replica.remote === undefined && this.#options.isEnabled();
+    return cleanTimeMs !== undefined && replica.remote === undefined;
   }
 
   #begin(job: Job, token: string): Pass {

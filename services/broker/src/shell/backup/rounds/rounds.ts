@@ -4,7 +4,7 @@
  */
 
 import type { ArchiveMetadata, ArchiveOrigin } from '@fleetmq/gen/broker/archive';
-import { backupCoordinatorOf, correctedClockLevel, hasLevel, type MetadataSnapshotImage } from '@fleetmq/metadata';
+import { backupCoordinatorOf, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { assert, type Clock, isDomainError, type Logger, type TopicId, unreachable } from '@fleetmq/shared';
 import { olderData } from '../../../domain/backup/holds.ts';
 import { clockToleranceMs } from '../../../domain/backup/point-times.ts';
@@ -153,13 +153,9 @@ export class Rounds {
     return { kind: 'term-begun', continuesCompletePoint: term.point?.isComplete ?? false };
   }
 
-  get #followsCorrections(): boolean {
-    return hasLevel(this.#options.watch.image.cluster.features, correctedClockLevel);
-  }
-
   async #readWatermarks(): Promise<Event> {
     const { watch, identity, clock } = this.#options;
-    const timeMs = this.#followsCorrections ? Math.floor(clock.wallMs()) : this.#wall.latestMs();
+    const timeMs = Math.floor(clock.wallMs());
     const first = await readWatermarks(this.#options);
     const second = await readWatermarks(this.#options);
     const snapshot = watch.image.snapshot();
@@ -184,10 +180,10 @@ export class Rounds {
 
     const isComplete = outcome === 'complete';
     const own = identity.next(term, isComplete ? origin : undefined);
-    if (own !== undefined && mayUseStore) await identity.searchStore(own);
+    if (mayUseStore) await identity.searchStore(own);
     // A topic that was deleted while the clock was behind seems older than it is.
     const oldestMs = this.#wall.hasReturned(retentionMs) ? 0 : this.#wall.earliestMs() - retentionMs;
-    const horizonMs = this.#followsCorrections ? this.#wall.horizonMs(retentionMs) : undefined;
+    const horizonMs = this.#wall.horizonMs(retentionMs);
     const metadata = term.nextMetadata(snapshot, own, oldestMs, horizonMs);
     const wasSetBack = timeMs < (term.point?.timeMs ?? 0) - clockToleranceMs;
     const draft = {

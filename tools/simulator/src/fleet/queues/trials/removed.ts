@@ -1,6 +1,6 @@
 /**
  * Checks that removing a job leaves its duplicates duplicates. A round adds a job, fills the look-ahead, and adds a delayed duplicate.
- * The job is then drained or discarded, or expires, before the queue reads on. This needs metadata.version 22.
+ * The job is then drained or discarded, or expires, before the queue reads on.
  */
 import { type CreateQueueOptions, type JobPosition, NonRetriableError } from '@fleetmq/client';
 import { wallStartMs } from '../../../process.ts';
