@@ -56,7 +56,9 @@ test('a new broker waits in a cluster that is at an old level, until a new contr
   const restarted = fleet.restart('broker', 1);
   const log = () => readFile(fleet.member('broker', 1).logFile, 'utf8');
   await waitFor('the reason', async () => /needs metadata\.version 24, and the cluster is at 16/.test(await log()));
-  await assert.rejects(fleet.restart('controller', 1), /data\.confirm-migration/);
+  // It may open its listeners before it has replayed its log.
+  await fleet.restart('controller', 1).catch(() => undefined);
+  assert.equal((await fleet.member('controller', 1).ended).code, 2);
   controllerFlags.push('--data.confirm-migration=true');
   await fleet.restart('controller', 1);
   await restarted;
