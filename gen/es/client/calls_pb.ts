@@ -58,7 +58,7 @@ export type StreamCallsRequest = Message<"rustmq.client.StreamCallsRequest"> & {
   message: Uint8Array;
 
   /**
-   * Cancels the call with this ID instead of starting one. That call still gets a response. It needs takes_long_polls.
+   * Cancels the call with this ID instead of starting one. That call still gets a response.
    *
    * @generated from field: bool cancel = 6;
    */
@@ -100,7 +100,7 @@ export type StreamCallsResponse = Message<"rustmq.client.StreamCallsResponse"> &
   error?: ErrorResponse | undefined;
 
   /**
-   * In the first response: calls may wait on this stream, and can be canceled.
+   * In the first response: calls may wait on this stream, because `limits.request-ms` lets it last long enough.
    *
    * @generated from field: bool takes_long_polls = 4;
    */
@@ -122,8 +122,8 @@ export const StreamCallsResponseSchema: GenMessage<StreamCallsResponse> = /*@__P
  */
 export const CallService: GenService<{
   /**
-   * Carries calls of ProducerService.ProduceBatch and Append, ConsumerService.CommitOffsets, and QueueService.PollJobs
-   * without max_wait. With takes_long_polls, it also carries any PollJobs, PollQueues, AwaitJobs and ShareWaits call.
+   * Carries calls of ProducerService.ProduceBatch and Append, ConsumerService.CommitOffsets, and QueueService.PollJobs,
+   * PollQueues, AwaitJobs and ShareWaits. Send one with max_wait only if the first response has takes_long_polls.
    * Each is authenticated, authorized and metered as if it had been made on its own, so the stream itself needs no credentials.
    * The first response has ID 0 and says that the server is ready. The others come in any order. At most 64 calls run
    * at a time. If the stream ends with OK, the calls that have no response were not started.

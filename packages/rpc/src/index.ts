@@ -26,7 +26,6 @@ export {
   type RawCallOptions,
 } from './lane/client.ts';
 export {
-  buffersOf,
   discardMessage,
   messageLength,
   piecesOf,
@@ -50,7 +49,7 @@ export { listenerLimitsOf, listenerSettings, observeResponses } from './server/l
 export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/node-conditions.ts';
 export { onLane } from './server/on-lane.ts';
 
-export { budgetFull, uncountedBytesMax } from './server/response-writer.ts';
+export { budgetFull, holdResponse, uncountedBytesMax } from './server/response-writer.ts';
 export * from './server/rpc-server.ts';
 export { defaultListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';
 

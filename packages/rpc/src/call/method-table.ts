@@ -51,7 +51,7 @@ export interface MethodTraits<Field = string> {
   readonly caller?: Field;
   /**
    * The call may use CallService.StreamCalls, which holds each response while it waits for the stream.
-   * With the field `unlessSet`, it is a long poll, which only a stream that can cancel it takes.
+   * With the field `unlessSet`, it is a long poll, which only a stream with a long enough lifetime takes.
    */
   readonly sharesStream?: true | { readonly unlessSet: Field };
 }

@@ -33,6 +33,7 @@ interface Stream extends OpenedStream {
   /** The calls without a response. One that its caller has abandoned still takes a slot at the server. */
   readonly waiters: Map<number, (result: Result) => void>;
   state: 'opening' | 'ready' | 'ending';
+  /** False if the server has a short `limits.request-ms`. */
   takesLongPolls: boolean;
   /** The long polls whose callers are still waiting. */
   longPolls: number;
@@ -81,7 +82,7 @@ export class CallStreamClient {
     const result = await promise;
     clearTimeout(timer);
     stopListening?.();
-    if (stream.takesLongPolls && stream.waiters.has(id)) trySend(stream.call, encodeCancellation(id));
+    if (stream.waiters.has(id)) trySend(stream.call, encodeCancellation(id));
     if (isLongPoll && --stream.longPolls === 0 && stream.state === 'ending') stream.call.end();
     if (isDomainError(result)) throw result;
     return result;

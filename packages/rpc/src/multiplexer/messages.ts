@@ -36,11 +36,11 @@ export function mayBeStreamed(method: DescMethod): boolean {
   return traitsOf(method).sharesStream !== undefined;
 }
 
-/** Whether the call needs a stream that takes long polls. Of the methods that can wait, other streams know only PollJobs. */
+/** Whether the call needs a stream that takes long polls. */
 export function isLongPoll(method: DescMethod, message: RawMessage): boolean {
   const { sharesStream } = traitsOf(method);
   if (typeof sharesStream !== 'object') return false;
-  if (method.localName !== 'pollJobs' || !(message instanceof Uint8Array)) return true;
+  if (!(message instanceof Uint8Array)) return true;
   return readRequestField(method, message, sharesStream.unlessSet, () => true) ?? false;
 }
 

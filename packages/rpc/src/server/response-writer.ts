@@ -19,12 +19,15 @@ import { afterAccepting, nodeClock } from '@fleetmq/shared/node';
 import { type Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import type { OnLeft } from '../call/push.ts';
+import type { RawContext } from '../call/routes.ts';
 import {
+  buffersOf,
   discardMessage,
   joinPieces,
   messageLength,
   piecesOf,
   type RawMessage,
+  sizeOf,
   slicesOf,
   writePieces,
 } from '../lane/frames.ts';
@@ -220,18 +223,18 @@ export class ResponseWriter {
 }
 
 /**
- * Counts an encoded response, in place of what its handler has reserved. Returns undefined if it need not count. If nothing was
+ * Counts a response, in place of what its handler has reserved. Returns undefined if it need not count. If nothing was
  * reserved and the budget is full, it discards the response and throws LIMIT_EXCEEDED.
  */
 export function holdResponse(
   response: RawMessage,
   reserved: Claim | undefined,
-  call: Call,
-  { claimFor }: CallEnvironment,
+  call: RawContext,
+  { claimFor }: Pick<CallEnvironment, 'claimFor'> = {},
 ): Claim | undefined {
-  const claim = reserved ?? (messageLength(response) > uncountedBytesMax ? claimFor?.(call) : undefined);
+  const claim = reserved ?? (sizeOf(response) > uncountedBytesMax ? claimFor?.(call) : undefined);
   claim?.watch(call);
-  if (claim === undefined || claim.hold(piecesOf(response))) return claim;
+  if (claim === undefined || claim.hold(buffersOf(response))) return claim;
   discardMessage(response);
   throw budgetFull();
 }

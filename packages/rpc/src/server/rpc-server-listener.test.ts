@@ -381,7 +381,7 @@ test('an HTTP/2 stream and a first HTTP/1.1 request that are still unread when t
   await drained;
 });
 
-test('the listener closes like a net.Server, so that a framework can own it', async () => {
+test('the listener closes like a net.Server', async () => {
   const { server, port } = await start();
   await assertServes({ server, port } as Fixture);
   await new Promise<void>((resolve) => {

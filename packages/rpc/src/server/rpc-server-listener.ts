@@ -45,7 +45,7 @@ export interface SniffingServerOptions {
   readonly onDrainDeadline?: () => void;
 }
 
-/** A `net.Server` (so it fits Fastify's `serverFactory`) whose `close` drains. */
+/** A `net.Server` whose `close` drains. */
 export interface SniffingServer extends net.Server {
   /**
    * Stops accepting, sends GOAWAY, waits up to `drainMs` (default: the limit) for open calls, and destroys the rest.

@@ -97,20 +97,14 @@ export interface RpcServer extends AsyncDisposable {
   cut(): Promise<void>;
 }
 
-/** A listener's parts without its socket, for a framework that owns the server (Fastify's `serverFactory`). */
-export interface RpcParts extends ConnectParts {
+interface RpcParts extends ConnectParts {
   readonly lane: Lane;
   readonly isRequestStream: (path: string) => boolean;
-  /** Call this when the drain starts. */
   readonly beginDrain: () => void;
-  /** Call this at the drain deadline. */
   readonly endCalls: () => void;
 }
 
-export type RpcPartsOptions = Omit<RpcServerOptions, 'listen' | 'tls' | 'createHandler'>;
-
-/** Builds the lane and the Connect routes of a listener without opening one. */
-function createRpcParts(options: RpcPartsOptions): RpcParts {
+function createRpcParts(options: RpcServerOptions): RpcParts {
   const draining = new AbortController();
   const services = mountedServices(options, draining.signal, () => lane);
   const methods = services.flatMap(({ service }) => service.methods);
@@ -129,7 +123,7 @@ function createRpcParts(options: RpcPartsOptions): RpcParts {
   };
 }
 
-function mountedServices(options: RpcPartsOptions, draining: AbortSignal, lane: () => Lane): ServiceRoutes[] {
+function mountedServices(options: RpcServerOptions, draining: AbortSignal, lane: () => Lane): ServiceRoutes[] {
   const services = [...options.services];
   if (options.streamsCalls === true) services.push(callStreamRoutes(lane));
   if (options.health !== undefined) services.push(healthRoutes(options.health, draining));

@@ -7,7 +7,7 @@
  */
 
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { budgetFull, buffersOf, discardMessage, type OnLeft, type Push, pushKey, sizeOf } from '@fleetmq/rpc';
+import { discardMessage, holdResponse, type OnLeft, type Push, pushKey, sizeOf } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
 import {
   assert,
@@ -231,11 +231,7 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
 
   #hold(message: RawMessage): Claim | undefined {
     if (sizeOf(message) <= uncountedBytes) return undefined;
-    const claim = this.#budgets.claimFor(this.#context);
-    claim.watch(this.#context);
-    if (claim.hold(buffersOf(message))) return claim;
-    discardMessage(message);
-    throw budgetFull();
+    return holdResponse(message, this.#budgets.claimFor(this.#context), this.#context);
   }
 
   #releaseTaken(wasSent: boolean): void {
