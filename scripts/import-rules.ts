@@ -45,7 +45,7 @@ const clientLayers = [
   ['options'],
   ['values'],
   ['rpc'],
-  ['auth'],
+  ['auth', 'watch'],
   ['producer'],
   ['consumer'],
   ['admin', 'transactions'],

@@ -237,6 +237,7 @@ export const FeedUpdateField = {
   error: 12 as Field<12, 'bytes'>,
   warnings: 13 as Field<13, 'bytes'>,
   chunks: 14 as Field<14, 'bytes'>,
+  rawDeniedKeys: 15 as Field<15, 'bytes'>,
 } as const;
 
 /** fleetmq.v1.HistoryResponse */
@@ -334,6 +335,7 @@ export const ReceiptField = {
 /** fleetmq.v1.WatchResponse */
 export const WatchResponseField = {
   updates: 1 as Field<1, 'bytes'>,
+  watchId: 2 as Field<2, 'bytes'>,
 } as const;
 
 /** fleetmq.v1.WorkResponse */

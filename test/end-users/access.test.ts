@@ -66,6 +66,7 @@ const harmless = {
   ListGroups: /^\{\}$/,
   ListTransactions: /^\{\}$/,
   ListConditions: /^\{\}$/,
+  UpdateWatch: /^INVALID_REQUEST/,
   UpdateQuery: /^INVALID_REQUEST/,
   CloseQuery: /^INVALID_REQUEST/,
   GetJob: /^\{\}$|^\{"job":\{"state":"JOB_STATE_UNKNOWN"\}\}$|not a queue/,

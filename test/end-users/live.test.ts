@@ -5,15 +5,16 @@ import { createConnection, createServer } from 'node:net';
 import { after, test } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
+import { fromBinary } from '@bufbuild/protobuf';
 import { codec, connect } from '@fleetmq/client/node';
 import { connect as connectPage } from '@fleetmq/client/page';
+import { connect as connectWeb } from '@fleetmq/client/web';
+import { HistoryRequestSchema } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import * as fc from 'fast-check';
 
 const isPage = import.meta.url.endsWith('?page');
-/** For what only the full client has: its own heartbeats, `logout` and an injected clock. */
-const fullClientTest = isPage ? () => undefined : test;
 const opened = new AsyncDisposableStack();
 after(() => opened.disposeAsync());
 const topics = {
@@ -61,6 +62,7 @@ async function pageOf(subject, rooms, options = {}) {
   const { token } = await backend.createToken({ subject, scope });
   const url = `https://127.0.0.1:${proxy.address().port}`;
   if (isPage) return opened.use(await connectPage({ url, auth: { token }, ...options }));
+  if (options.fetch) return opened.use(await connectWeb({ url, auth: { token }, ...options }));
   return opened.use(await connect({ url, tls: { ca: fleet.security.ca }, auth: { token }, ...options }));
 }
 
@@ -187,13 +189,12 @@ test('a view reports a mistaken option, and waits for a missing topic', async ()
   await shows(view, [1, 2]);
 });
 
-fullClientTest('presence lists each user once, under its own subject and whatever its clock says', async () => {
+test('presence lists each user once, under its own subject', async () => {
   const names = ({ members }) => members.map(({ subject, state }) => `${subject} ${state}`);
-  const clock = { wallMs: () => Date.now() + 600_000, monotonicMs: () => performance.now() };
   const gone = { tab: 'x', sequence: 1, ttlMs: 50_000, ageMs: 0 };
   await producer.send('presence', gone, { key: 'hall', headers: { 'fleetmq-subject': 'crashed' } });
   fleet.clock.advance(60_000);
-  const watcher = (await pageOf('bob', ['hall'], { clock })).presence('presence', 'hall');
+  const watcher = (await pageOf('bob', ['hall'])).presence('presence', 'hall');
   watcher.subscribe(() => undefined);
   await shows(watcher, [], names);
   const pages = [await pageOf('ann', ['hall']), await pageOf('ann', [])];
@@ -208,8 +209,6 @@ fullClientTest('presence lists each user once, under its own subject and whateve
   one.set('typing', { forMs: 200 });
   await shows(watcher, ['ann undefined'], names);
   await pages[0].close();
-  const { records } = await backend.history({ topic: 'presence', onlyKeys: ['hall'], ...json });
-  assert.equal(records.filter(({ value }) => value.ttlMs === 0).length, 2);
   await shows(watcher, [], names);
 
   await using nameless = backend.presence('presence', 'hall');
@@ -243,23 +242,6 @@ test('a state that is set after the last subscriber has gone does not enter the 
   left.set('late');
   other.set();
   await shows(other, [undefined], states);
-});
-
-fullClientTest('a tab that was frozen loads the room again, instead of showing it as empty', async () => {
-  let frozenMs = 0;
-  const clock = { wallMs: () => Date.now() + frozenMs, monotonicMs: () => performance.now() + frozenMs };
-  const watcher = (await pageOf('fay', ['cold'], { clock })).presence('presence', 'cold');
-  const states = ({ members }) => members.map(({ state }) => state);
-  await using bot = backend.presence('presence', 'cold', { subject: 'bot' });
-  bot.set('before');
-  watcher.subscribe(() => undefined);
-  await shows(watcher, ['before'], states);
-  const counts = new Set();
-  watcher.subscribe(({ members }) => counts.add(members.length));
-  frozenMs = 200_000;
-  bot.set('after');
-  await shows(watcher, ['after'], states);
-  assert.deepEqual([...counts], [1]);
 });
 
 test('loadOlder works right after the first subscriber, as when a rendered list is already scrolled to its top', async () => {
@@ -307,23 +289,25 @@ test('after loadOlder, 1,000 new records push out nothing that the user is readi
   await shows(view, range(7, 1_011));
 });
 
-fullClientTest('a user who logs out leaves the room first', async () => {
-  const page = await pageOf('ida', ['out']);
-  const presence = page.presence('presence', 'out');
-  presence.set();
-  await shows(presence, 1, ({ members }) => members.length);
-  await page.logout();
-  const { records } = await backend.history({ topic: 'presence', onlyKeys: ['out'], ...json });
-  assert.equal(records.at(-1).value.ttlMs, 0);
-});
+if (!isPage)
+  test('a user who logs out leaves the room', async () => {
+    const page = await pageOf('ida', ['out']);
+    await using watcher = backend.presence('presence', 'out');
+    watcher.subscribe(() => undefined);
+    page.presence('presence', 'out').set();
+    await shows(watcher, 1, ({ members }) => members.length);
+    await page.logout();
+    await shows(watcher, 0, ({ members }) => members.length);
+  });
 
-test('a list of rooms loads only the rooms that are added, and stays live meanwhile', async (t) => {
+test('a list of rooms loads only the rooms that are added, and stays live meanwhile', async () => {
   let beforeHistory = (_keys) => undefined;
   const ownFetch = async (url, init) => {
-    if (url.endsWith('/History')) await beforeHistory(JSON.parse(init.body).keys);
+    const read = () => (isPage ? JSON.parse(init.body) : fromBinary(HistoryRequestSchema, init.body));
+    if (url.endsWith('/History')) await beforeHistory(read().keys);
     return fetch(url, init);
   };
-  const page = await pageOf('jo', ['old', 'gone', 'new'], isPage ? { fetch: ownFetch } : {});
+  const page = await pageOf('jo', ['old', 'gone', 'new'], { fetch: ownFetch });
   for (const key of ['new', 'gone', 'old']) await producer.send('messages', key, { key, partition: 0 });
   const view = page.view({ topic: 'messages', onlyKeys: ['old', 'gone'], perKey: true, limit: 1, ...json });
   view.subscribe(() => undefined);
@@ -331,9 +315,6 @@ test('a list of rooms loads only the rooms that are added, and stays live meanwh
   const released = Promise.withResolvers();
   const requested = [];
   beforeHistory = (keys) => requested.push(keys) && released.promise;
-  const history = page.history?.bind(page);
-  if (history)
-    t.mock.method(page, 'history', (options) => beforeHistory(options.onlyKeys).then(() => history(options)));
   view.setKeys(['old', 'new']);
   await producer.send('messages', 'meanwhile', { key: 'old', partition: 0 });
   await waitFor('the message', () => view.snapshot().records[0].value === 'meanwhile');

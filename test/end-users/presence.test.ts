@@ -1,4 +1,4 @@
-/** Presence that gateways keep for the page's client, beside the full client's own heartbeats, on a secured cluster. */
+/** Presence that gateways keep for both clients, on a secured cluster. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
@@ -75,7 +75,7 @@ test("pages and the full client see each other, and a page's subject cannot be f
   for (const presence of [bot, ann.presence]) await lists(presence, ['ann typing', 'bot idle']);
   await lists(ann.presence, ['ann reading', 'bot idle'], 20);
   await bot.close();
-  await lists(ann.presence, ['ann reading']);
+  await lists(ann.presence, ['ann reading'], 20);
 });
 
 test("a pause of the gateway does not count toward a tab's presence", async () => {
@@ -162,7 +162,7 @@ test('a tab moves between gateways without leaving, and changes its state throug
   await lists(watcher, ['ann 2', 'marker 1']);
   const seen = new Set();
   watcher.subscribe(({ members }) => seen.add(members.find(({ subject }) => subject === 'ann')?.state));
-  // This replaces the stream, and the first gateway's grace period ends for both tabs at once.
+  // Its update misses the Watch, so this replaces the stream, and the first gateway's grace period ends for both tabs at once.
   gateway = 1;
   await marker.close();
   await lists(watcher, ['ann 2']);
@@ -193,18 +193,13 @@ test('a reader cannot enter, and a removed or revoked user loses the list and le
   await lists(stays.presence, ['stays 1'], 20);
 });
 
-test("the gateway writes the leave of a full client's removed or revoked user, unless it gets a new token", async () => {
+test('a removed or revoked user of the full client leaves, unless it gets a new token', async () => {
   const { presence: watcher } = await pageOf('watcher', 'full');
   for (const name of ['kicked', 'loggedOut', 'renewed'])
     (await pageOf(name, 'full', { isFull: true, renews: name === 'renewed' })).presence.set(1);
   await lists(watcher, ['kicked 1', 'loggedOut 1', 'renewed 1']);
-  const countOf = async (isCounted) => (await heartbeatsOf('full')).filter(isCounted).length;
   await backend.revokeTokens({ subject: 'renewed' });
-  const isRenewed = ({ subject }) => subject === 'renewed';
-  await waitFor('a heartbeat with the new token', async () => (await countOf(isRenewed)) > 1);
   await members.delete('kicked/full');
   await backend.revokeTokens({ subject: 'loggedOut' });
   await lists(watcher, ['renewed 1'], 100);
-  const leaves = (await heartbeatsOf('full')).filter(({ value }) => value.ttlMs === 0);
-  assert.deepEqual(leaves.map(({ subject }) => subject).sort(), ['kicked', 'loggedOut']);
 });

@@ -1,4 +1,4 @@
-/** Today's client against the real code of the last release. */
+/** Today's client against the real code of the last release, and that release's clients against today's gateway. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -8,6 +8,7 @@ import { connect as connectWeb } from '@fleetmq/client/web';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { previousRelease } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
 import { storeDirectory } from '../backup/cluster.ts';
 import { checkOut, hasCommit, lastRelease } from './testing/checkout.ts';
 
@@ -21,12 +22,14 @@ const transports = [connect, connectWeb, (options) => connectWeb({ ...options, p
 describe('the last release', { skip: !hasCommit(lastRelease) && 'needs the git history' }, () => {
   const opened = new AsyncDisposableStack();
   let url = '';
+  let importOld: (path: string) => Promise<object>;
 
   before(async () => {
     const directory = opened.use(storeDirectory());
     checkOut(lastRelease, directory.path);
-    const { startFleet } = await import(join(directory.path, 'packages/testkit/src/index.ts'));
-    url = opened.use(await startFleet({ controllers: 1, brokers: 1 })).url;
+    importOld = (path) => import(join(directory.path, 'packages', path));
+    const testkit = await importOld('testkit/src/index.ts');
+    url = opened.use(await testkit.startFleet({ controllers: 1, brokers: 1 })).url;
   });
   after(() => opened.disposeAsync());
 
@@ -62,6 +65,28 @@ describe('the last release', { skip: !hasCommit(lastRelease) && 'needs the git h
       );
     }
   });
+
+  for (const gateway of ['its own', "today's"])
+    test(`has clients that share views and rooms with today's, at ${gateway} gateway`, async () => {
+      await using stack = new AsyncDisposableStack();
+      const address = gateway === 'its own' ? url : stack.use(await startFleet({ controllers: 1, brokers: 1 })).url;
+      const old = await Promise.all(['node', 'web', 'page'].map((name) => importOld(`client/src/${name}.ts`)));
+      const clients = [];
+      for (const open of [connect, connectWeb, connectPage, ...old.map((entry) => entry.connect)])
+        clients.push(stack.use(await open({ url: address })));
+      for (const name of ['chat', 'presence']) await clients[0].admin.topics.create(name);
+      const views = clients.map((client) => client.view({ topic: 'chat', onlyKeys: ['room'] }));
+      for (const view of views) view.subscribe(() => undefined);
+      const post = async (count) => {
+        await clients[0].producer().send('chat', 'hello', { key: 'room' });
+        await waitFor('the views', () => views.every((view) => view.snapshot().records.length === count));
+      };
+      await post(1);
+      const rooms = clients.map((client, index) => client.presence('presence', 'room', { subject: `user ${index}` }));
+      for (const room of rooms) room.set('here');
+      await waitFor('the members', () => rooms.every((room) => room.snapshot().members.length === clients.length));
+      await post(2);
+    });
 
   test('announces the jobs of new queues to a worker for a prefix', async () => {
     await using client = await connect({ url });

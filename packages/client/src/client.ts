@@ -329,7 +329,6 @@ export class Client implements AsyncDisposable {
    * @throws INVALID_REQUEST for a certificate or an OIDC token, which the cluster cannot revoke.
    */
   async logout(bounds: CallBounds = {}): Promise<void> {
-    // A presence needs the token to leave its room.
     const live = this.#children.of('live');
     if (live.length > 0) await Promise.all(live.map((child) => child.close()));
     await this.#auth([bounds], (calls, args) => calls.logout(...args));
@@ -667,7 +666,7 @@ export class Client implements AsyncDisposable {
     const own: LiveDeps['own'] = (close) => this.#children.add('live', (disown) => ({ close, disown })).disown;
     const load: LiveDeps['load'] = async (signal, onMissing) => {
       const { runnersOf } = await this.#parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY, onMissing);
-      return runnersOf(this, this.#metadata, this.#session.recoveries);
+      return runnersOf(this.#childDeps);
     };
     return { ports: this.#ports, load, own };
   }

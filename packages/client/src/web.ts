@@ -55,9 +55,8 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
   const { protocol = 'connect', ping = true, timeoutMs, signal } = checked;
   const entrance = parseAddresses('url', checked.url);
   const fetch: typeof globalThis.fetch = (input, init) => {
-    const isLeaveGroup = String(input).endsWith(`/${ConsumerService.method.leaveGroup.name}`);
-    // With `keepalive`, the request outlives the page. `event` is still set in the microtasks that follow a listener.
-    const keepalive = isLeaveGroup || Reflect.get(globalThis, 'event')?.type === 'pagehide';
+    // With `keepalive`, the request outlives the page.
+    const keepalive = String(input).endsWith(`/${ConsumerService.method.leaveGroup.name}`);
     return (checked.fetch ?? globalThis.fetch)(input, keepalive ? { ...init, keepalive } : init);
   };
   const tabsOf = (url: string) => limitsOf(url)?.tabs();

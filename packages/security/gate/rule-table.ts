@@ -178,6 +178,8 @@ const clientRules = [
     createToken: ownTokens,
     revokeTokens: ownTokens,
     watch: { ...readKeys, each: [...readTopics, ['WRITE', 'topic']] },
+    // The added feeds run with the rights of their Watch, which only the same credentials can change.
+    updateWatch: { ...authenticated, endUsers: 'filter' },
     history: readKeys,
     getJob: readKeys,
     cancelJob: { ...readKeys, each: [...readTopics, ['DELETE', 'topic']] },

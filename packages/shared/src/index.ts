@@ -32,7 +32,6 @@ export * from './contract/erasure-receipts.ts';
 export * from './contract/history-cursor.ts';
 export { multiplexedHeader, transcodedHeader } from './contract/multiplexed.ts';
 export * from './contract/response-order.ts';
-export * from './contract/roster.ts';
 export * from './contract/trace-context.ts';
 export * from './contract/unchanged-keys.ts';
 export { apiVersion, assertMajor, readVersion } from './contract/version.ts';

@@ -18,6 +18,7 @@ export const expectedAccess: Readonly<Record<string, readonly Access[]>> = {
     { calls: ['Work'], clients: 'READ topic' },
     { calls: ['CreateToken', 'RevokeTokens'], clients: 'CREATE token' },
     { calls: ['Watch'], clients: 'credentials; per entry: READ topic, WRITE topic' },
+    { calls: ['UpdateWatch'], clients: 'credentials' },
     { calls: ['History', 'GetJob'], clients: 'credentials; per entry: READ topic' },
     { calls: ['CancelJob'], clients: 'credentials; per entry: READ topic, DELETE topic' },
   ],

@@ -170,6 +170,7 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
     'MessageService.Watch': {
       feeds: { keys: ['key'], keyPrefixes: [], allKeys: false, room: undefined, job: undefined, cursor: '' },
     },
+    UpdateWatch: { watchId: absent, add: [], remove: [] },
     'MessageService.History': { keys: ['key'], before: '' },
     'MessageService.GetJob': { ref: '0:0', jobId: '' },
     CancelJob: { ref: '0:999', jobId: '' },
@@ -286,7 +287,7 @@ const expectedErrors = {
 
 /** A query is known only to its gateway, and Raft runs below the metadata. The sender of its messages is not a member. */
 const errorsWithoutMetadata = {
-  INVALID_REQUEST: ['UpdateQuery', 'CloseQuery'],
+  INVALID_REQUEST: ['UpdateWatch', 'UpdateQuery', 'CloseQuery'],
   UNAUTHORIZED: ['PreVote', 'RequestVote', 'TimeoutNow'],
 };
 

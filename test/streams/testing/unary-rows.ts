@@ -243,7 +243,7 @@ export const smallResponses = {
     AuthService: 'Authenticate Logout CreateToken RevokeTokens WhoAmI ListLoginMethods',
     ProducerService: 'InitTransaction CommitTransaction AbortTransaction ForceAbortTransaction Append',
     ConsumerService: 'LeaveGroup DeleteGroup RemoveMember EraseRecords',
-    MessageService: 'CreateToken RevokeTokens CancelJob SetPresence',
+    MessageService: 'CreateToken RevokeTokens UpdateWatch CancelJob SetPresence',
     QueueService: 'DescribeQueue ForgetJobIds DeleteSchedule',
     MetadataService: 'GetPartitionLeader',
     BackupService: 'SyncBackup ResumeBackup StartRestore',

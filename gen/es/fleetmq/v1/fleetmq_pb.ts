@@ -14,7 +14,7 @@ import type { Message as Message$1, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file fleetmq/v1/fleetmq.proto.
  */
 export const file_fleetmq_v1_fleetmq: GenFile = /*@__PURE__*/
-  fileDesc("ChhmbGVldG1xL3YxL2ZsZWV0bXEucHJvdG8SCmZsZWV0bXEudjEijgEKDlB1Ymxpc2hSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEiUKCG1lc3NhZ2VzGAIgAygLMhMuZmxlZXRtcS52MS5NZXNzYWdlEhcKD2lkZW1wb3RlbmN5X2tleRgDIAEoCRIRCgljbGllbnRfaWQYBCABKAkSGgoScHJlc2VuY2VfaGVhcnRiZWF0GAUgASgIIuMCCgdNZXNzYWdlEgsKA2tleRgBIAEoCRIMCgR0ZXh0GAIgASgJEgwKBGRhdGEYAyABKAwSMQoHaGVhZGVycxgEIAMoCzIgLmZsZWV0bXEudjEuTWVzc2FnZS5IZWFkZXJzRW50cnkSFAoHcmF3X2tleRgFIAEoDEgAiAEBEhEKCXRvbWJzdG9uZRgGIAEoCBIOCgZqb2JfaWQYByABKAkSKAoFZGVsYXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIxCg1pbnRlbmRlZF90aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSIoCglSYXdIZWFkZXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoDCI4Cg9QdWJsaXNoUmVzcG9uc2USJQoIcmVjZWlwdHMYASADKAsyEy5mbGVldG1xLnYxLlJlY2VpcHQiVgoHUmVjZWlwdBIRCglwYXJ0aXRpb24YASABKA0SDgoGb2Zmc2V0GAIgASgEEigKBHRpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wItkCCgtQdWxsUmVxdWVzdBINCgV0b3BpYxgBIAEoCRINCgVncm91cBgCIAEoCRIOCgZjdXJzb3IYAyABKAkSIAoFc3RhcnQYBCABKA4yES5mbGVldG1xLnYxLlN0YXJ0EhQKDG1heF9tZXNzYWdlcxgFIAEoDRInCgR3YWl0GAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjUKEnByb2Nlc3NpbmdfdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVsZWF2ZRgIIAEoCBIPCgdhc190ZXh0GAkgASgIEi4KCnN0YXJ0X3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWNsaWVudF9pZBgLIAEoCRIOCgZleHRlbmQYDCABKAgSEQoJbWVtYmVyX2lkGA0gASgJIm8KDFB1bGxSZXNwb25zZRIrCghtZXNzYWdlcxgBIAMoCzIZLmZsZWV0bXEudjEuUHVsbGVkTWVzc2FnZRIOCgZjdXJzb3IYAiABKAkSEAoIcmVqb2luZWQYAyABKAgSEAoId2FybmluZ3MYBCADKAki/wIKDVB1bGxlZE1lc3NhZ2USCwoDa2V5GAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDBI3CgdoZWFkZXJzGAQgAygLMiYuZmxlZXRtcS52MS5QdWxsZWRNZXNzYWdlLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIuCgpzdG9yZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSLjAgoLV29ya1JlcXVlc3QSDQoFcXVldWUYASABKAkSDgoGY3Vyc29yGAIgASgJEhAKCG1heF9qb2JzGAMgASgNEicKBHdhaXQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXNfdGV4dBgFIAEoCBIOCgZleHRlbmQYBiABKAgSDQoFbGVhdmUYByABKAgSEQoJY2xpZW50X2lkGAggASgJEiUKBmZhaWxlZBgJIAMoCzIVLmZsZWV0bXEudjEuRmFpbGVkSm9iEisKCXBvc3Rwb25lZBgKIAMoCzIYLmZsZWV0bXEudjEuUG9zdHBvbmVkSm9iEhAKCHJlbGVhc2VkGAsgAygJEiYKB3Jlc3VsdHMYDCADKAsyFS5mbGVldG1xLnYxLkpvYlJlc3VsdBIpCghwcm9ncmVzcxgNIAMoCzIXLmZsZWV0bXEudjEuSm9iUHJvZ3Jlc3MicwoJRmFpbGVkSm9iEgsKA3JlZhgBIAEoCRINCgVlcnJvchgCIAEoCRIoCgVkZWxheRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglwZXJtYW5lbnQYBCABKAgSDQoFc3RhY2sYBSABKAkiaQoMUG9zdHBvbmVkSm9iEgsKA3JlZhgBIAEoCRIoCgVkZWxheRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZyZWFzb24YAyABKAkSEgoKaG9sZF9xdWV1ZRgEIAEoCCI0CglKb2JSZXN1bHQSCwoDcmVmGAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDCJMCgtKb2JQcm9ncmVzcxILCgNyZWYYASABKAkSDAoEanNvbhgCIAEoCRIQCghuZXdfdGV4dBgDIAEoCRIQCghuZXdfZGF0YRgEIAEoDCKcAQoMV29ya1Jlc3BvbnNlEh0KBGpvYnMYASADKAsyDy5mbGVldG1xLnYxLkpvYhIOCgZjdXJzb3IYAiABKAkSKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SIQoEbG9zdBgEIAMoCzITLmZsZWV0bXEudjEuTG9zdEpvYhIQCgh3YXJuaW5ncxgFIAMoCSK0AwoDSm9iEgsKA2tleRgBIAEoCRIMCgR0ZXh0GAIgASgJEgwKBGRhdGEYAyABKAwSLQoHaGVhZGVycxgEIAMoCzIcLmZsZWV0bXEudjEuSm9iLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBILCgNyZWYYCyABKAkSDgoGam9iX2lkGAwgASgJEg8KB2F0dGVtcHQYDSABKA0SEgoKbGFzdF9lcnJvchgOIAEoCRILCgNydW4YDyABKAQSFAoMc3RyZWFtX3RvcGljGBAgASgJEhIKCnN0cmVhbV9rZXkYESABKAkaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCCgoIX3Jhd19rZXkiKQoHTG9zdEpvYhILCgNyZWYYASABKAkSEQoJY2FuY2VsbGVkGAIgASgIIngKEkNyZWF0ZVRva2VuUmVxdWVzdBIPCgdzdWJqZWN0GAEgASgJEiQKBmdyYW50cxgCIAMoCzIULmZsZWV0bXEudjEuS2V5R3JhbnQSKwoIbGlmZXRpbWUYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iiQEKCEtleUdyYW50EhEKCW9wZXJhdGlvbhgBIAEoCRINCgV0b3BpYxgCIAEoCRILCgNrZXkYAyABKAkSEgoKa2V5X3ByZWZpeBgEIAEoCRIRCglrZXlzX2Zyb20YBSABKAkSFQoNa2V5X3NlcGFyYXRvchgGIAEoCRIQCghhbGxfa2V5cxgHIAEoCCJTChNDcmVhdGVUb2tlblJlc3BvbnNlEg0KBXRva2VuGAEgASgJEi0KCmV4cGlyZXNfaW4YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iJgoTUmV2b2tlVG9rZW5zUmVxdWVzdBIPCgdzdWJqZWN0GAEgASgJIhYKFFJldm9rZVRva2Vuc1Jlc3BvbnNlIpcBCgxXYXRjaFJlcXVlc3QSHwoFZmVlZHMYASADKAsyEC5mbGVldG1xLnYxLkZlZWQSDwoHYXNfdGV4dBgCIAEoCBIZChFjb250aW51ZV9vbl9lcnJvchgDIAEoCBInCgR3YWl0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCWNsaWVudF9pZBgFIAEoCSKvAQoERmVlZBINCgV0b3BpYxgBIAEoCRIMCgRrZXlzGAIgAygJEhQKDGtleV9wcmVmaXhlcxgDIAMoCRIQCghhbGxfa2V5cxgEIAEoCBIiCgRyb29tGAUgASgLMhQuZmxlZXRtcS52MS5Sb29tRmVlZBIgCgNqb2IYBiABKAsyEy5mbGVldG1xLnYxLkpvYkZlZWQSDgoGY3Vyc29yGAcgASgJEgwKBGxhc3QYCCABKA0iOAoIUm9vbUZlZWQSDAoEbmFtZRgBIAEoCRIeCgVlbnRlchgCIAEoCzIPLmZsZWV0bXEudjEuVGFiImQKA1RhYhIKCgJpZBgBIAEoCRINCgVzdGF0ZRgCIAEoCRIxCg5zdGF0ZV9saWZldGltZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdzdWJqZWN0GAQgASgJIkcKB0pvYkZlZWQSCwoDcmVmGAEgASgJEg4KBmpvYl9pZBgCIAEoCRIOCgZjaHVua3MYAyABKAgSDwoHY29tcGFjdBgEIAEoCCI4Cg1XYXRjaFJlc3BvbnNlEicKB3VwZGF0ZXMYASADKAsyFi5mbGVldG1xLnYxLkZlZWRVcGRhdGUi9QIKCkZlZWRVcGRhdGUSDAoEZmVlZBgBIAEoDRIOCgZjdXJzb3IYAiABKAkSKwoIbWVzc2FnZXMYAyADKAsyGS5mbGVldG1xLnYxLlB1bGxlZE1lc3NhZ2USJQoIZXJhc3VyZXMYBCADKAsyEy5mbGVldG1xLnYxLkVyYXN1cmUSDQoFb2xkZXIYBSABKAkSCwoDbGFnGAYgASgNEhMKC2RlbmllZF9rZXlzGAcgAygJEg0KBXJlc2V0GAggASgIEiMKB21lbWJlcnMYCSADKAsyEi5mbGVldG1xLnYxLk1lbWJlchIMCgRsZWZ0GAogAygJEiYKB291dGNvbWUYCyABKAsyFS5mbGVldG1xLnYxLkpvYlN0YXR1cxIkCgVlcnJvchgMIAEoCzIVLmZsZWV0bXEudjEuRmVlZEVycm9yEhAKCHdhcm5pbmdzGA0gAygJEiIKBmNodW5rcxgOIAEoCzISLmZsZWV0bXEudjEuQ2h1bmtzIiUKBkNodW5rcxINCgV0ZXh0cxgBIAMoCRIMCgRkYXRhGAIgAygMIlEKB0VyYXN1cmUSCwoDa2V5GAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRITCgtmcm9tX29mZnNldBgDIAEoBBIRCgl0b19vZmZzZXQYBCABKAQiKAoGTWVtYmVyEg8KB3N1YmplY3QYASABKAkSDQoFc3RhdGUYAiABKAkiPQoJRmVlZEVycm9yEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyaWFibGUYAyABKAgilwEKDkhpc3RvcnlSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEgwKBGtleXMYAiADKAkSFAoMa2V5X3ByZWZpeGVzGAMgAygJEg0KBWxpbWl0GAQgASgNEg4KBmJlZm9yZRgFIAEoCRIPCgdwZXJfa2V5GAYgASgIEg8KB2FzX3RleHQYByABKAgSEQoJY2xpZW50X2lkGAggASgJIlwKD0hpc3RvcnlSZXNwb25zZRIrCghtZXNzYWdlcxgBIAMoCzIZLmZsZWV0bXEudjEuUHVsbGVkTWVzc2FnZRINCgVvbGRlchgCIAEoCRINCgVuZXdlchgDIAEoCSKIAQoNR2V0Sm9iUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRILCgNyZWYYAiABKAkSDgoGam9iX2lkGAMgASgJEicKBHdhaXQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXNfdGV4dBgFIAEoCBIRCgljbGllbnRfaWQYBiABKAkiNAoOR2V0Sm9iUmVzcG9uc2USIgoDam9iGAEgASgLMhUuZmxlZXRtcS52MS5Kb2JTdGF0dXMiyQEKCUpvYlN0YXR1cxILCgNyZWYYASABKAkSIwoFc3RhdGUYAiABKA4yFC5mbGVldG1xLnYxLkpvYlN0YXRlEg8KB2F0dGVtcHQYAyABKA0SEAoIcHJvZ3Jlc3MYBCABKAkSEgoKaGFzX3Jlc3VsdBgFIAEoCBIMCgR0ZXh0GAYgASgJEgwKBGRhdGEYByABKAwSDQoFZXJyb3IYCCABKAkSKAoEdGltZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiUQoQQ2FuY2VsSm9iUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRILCgNyZWYYAiABKAkSDgoGam9iX2lkGAMgASgJEhEKCWNsaWVudF9pZBgEIAEoCSImChFDYW5jZWxKb2JSZXNwb25zZRIRCgljYW5jZWxsZWQYASABKAgiYgoSU2V0UHJlc2VuY2VSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEgwKBHJvb20YAiABKAkSHAoDdGFiGAMgASgLMg8uZmxlZXRtcS52MS5UYWISEQoJY2xpZW50X2lkGAQgASgJIhUKE1NldFByZXNlbmNlUmVzcG9uc2UqRAoFU3RhcnQSFQoRU1RBUlRfVU5TUEVDSUZJRUQQABISCg5TVEFSVF9FQVJMSUVTVBABEhAKDFNUQVJUX0xBVEVTVBACKscBCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFKT0JfU1RBVEVfV0FJVElORxABEhUKEUpPQl9TVEFURV9ERUxBWUVEEAISFQoRSk9CX1NUQVRFX1JVTk5JTkcQAxISCg5KT0JfU1RBVEVfREVBRBAEEhcKE0pPQl9TVEFURV9DT01QTEVURUQQBRIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAYSFQoRSk9CX1NUQVRFX1VOS05PV04QBzLMBQoOTWVzc2FnZVNlcnZpY2USQgoHUHVibGlzaBIaLmZsZWV0bXEudjEuUHVibGlzaFJlcXVlc3QaGy5mbGVldG1xLnYxLlB1Ymxpc2hSZXNwb25zZRI5CgRQdWxsEhcuZmxlZXRtcS52MS5QdWxsUmVxdWVzdBoYLmZsZWV0bXEudjEuUHVsbFJlc3BvbnNlEjkKBFdvcmsSFy5mbGVldG1xLnYxLldvcmtSZXF1ZXN0GhguZmxlZXRtcS52MS5Xb3JrUmVzcG9uc2USTgoLQ3JlYXRlVG9rZW4SHi5mbGVldG1xLnYxLkNyZWF0ZVRva2VuUmVxdWVzdBofLmZsZWV0bXEudjEuQ3JlYXRlVG9rZW5SZXNwb25zZRJRCgxSZXZva2VUb2tlbnMSHy5mbGVldG1xLnYxLlJldm9rZVRva2Vuc1JlcXVlc3QaIC5mbGVldG1xLnYxLlJldm9rZVRva2Vuc1Jlc3BvbnNlEj4KBVdhdGNoEhguZmxlZXRtcS52MS5XYXRjaFJlcXVlc3QaGS5mbGVldG1xLnYxLldhdGNoUmVzcG9uc2UwARJCCgdIaXN0b3J5EhouZmxlZXRtcS52MS5IaXN0b3J5UmVxdWVzdBobLmZsZWV0bXEudjEuSGlzdG9yeVJlc3BvbnNlEj8KBkdldEpvYhIZLmZsZWV0bXEudjEuR2V0Sm9iUmVxdWVzdBoaLmZsZWV0bXEudjEuR2V0Sm9iUmVzcG9uc2USSAoJQ2FuY2VsSm9iEhwuZmxlZXRtcS52MS5DYW5jZWxKb2JSZXF1ZXN0Gh0uZmxlZXRtcS52MS5DYW5jZWxKb2JSZXNwb25zZRJOCgtTZXRQcmVzZW5jZRIeLmZsZWV0bXEudjEuU2V0UHJlc2VuY2VSZXF1ZXN0Gh8uZmxlZXRtcS52MS5TZXRQcmVzZW5jZVJlc3BvbnNlQiZCDEZsZWV0bXFQcm90b1ABWhRmbGVldG1xL3YxO2ZsZWV0bXF2MWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChhmbGVldG1xL3YxL2ZsZWV0bXEucHJvdG8SCmZsZWV0bXEudjEijgEKDlB1Ymxpc2hSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEiUKCG1lc3NhZ2VzGAIgAygLMhMuZmxlZXRtcS52MS5NZXNzYWdlEhcKD2lkZW1wb3RlbmN5X2tleRgDIAEoCRIRCgljbGllbnRfaWQYBCABKAkSGgoScHJlc2VuY2VfaGVhcnRiZWF0GAUgASgIIuMCCgdNZXNzYWdlEgsKA2tleRgBIAEoCRIMCgR0ZXh0GAIgASgJEgwKBGRhdGEYAyABKAwSMQoHaGVhZGVycxgEIAMoCzIgLmZsZWV0bXEudjEuTWVzc2FnZS5IZWFkZXJzRW50cnkSFAoHcmF3X2tleRgFIAEoDEgAiAEBEhEKCXRvbWJzdG9uZRgGIAEoCBIOCgZqb2JfaWQYByABKAkSKAoFZGVsYXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIxCg1pbnRlbmRlZF90aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSIoCglSYXdIZWFkZXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoDCI4Cg9QdWJsaXNoUmVzcG9uc2USJQoIcmVjZWlwdHMYASADKAsyEy5mbGVldG1xLnYxLlJlY2VpcHQiVgoHUmVjZWlwdBIRCglwYXJ0aXRpb24YASABKA0SDgoGb2Zmc2V0GAIgASgEEigKBHRpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wItkCCgtQdWxsUmVxdWVzdBINCgV0b3BpYxgBIAEoCRINCgVncm91cBgCIAEoCRIOCgZjdXJzb3IYAyABKAkSIAoFc3RhcnQYBCABKA4yES5mbGVldG1xLnYxLlN0YXJ0EhQKDG1heF9tZXNzYWdlcxgFIAEoDRInCgR3YWl0GAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjUKEnByb2Nlc3NpbmdfdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVsZWF2ZRgIIAEoCBIPCgdhc190ZXh0GAkgASgIEi4KCnN0YXJ0X3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWNsaWVudF9pZBgLIAEoCRIOCgZleHRlbmQYDCABKAgSEQoJbWVtYmVyX2lkGA0gASgJIm8KDFB1bGxSZXNwb25zZRIrCghtZXNzYWdlcxgBIAMoCzIZLmZsZWV0bXEudjEuUHVsbGVkTWVzc2FnZRIOCgZjdXJzb3IYAiABKAkSEAoIcmVqb2luZWQYAyABKAgSEAoId2FybmluZ3MYBCADKAki/wIKDVB1bGxlZE1lc3NhZ2USCwoDa2V5GAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDBI3CgdoZWFkZXJzGAQgAygLMiYuZmxlZXRtcS52MS5QdWxsZWRNZXNzYWdlLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIuCgpzdG9yZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSLjAgoLV29ya1JlcXVlc3QSDQoFcXVldWUYASABKAkSDgoGY3Vyc29yGAIgASgJEhAKCG1heF9qb2JzGAMgASgNEicKBHdhaXQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXNfdGV4dBgFIAEoCBIOCgZleHRlbmQYBiABKAgSDQoFbGVhdmUYByABKAgSEQoJY2xpZW50X2lkGAggASgJEiUKBmZhaWxlZBgJIAMoCzIVLmZsZWV0bXEudjEuRmFpbGVkSm9iEisKCXBvc3Rwb25lZBgKIAMoCzIYLmZsZWV0bXEudjEuUG9zdHBvbmVkSm9iEhAKCHJlbGVhc2VkGAsgAygJEiYKB3Jlc3VsdHMYDCADKAsyFS5mbGVldG1xLnYxLkpvYlJlc3VsdBIpCghwcm9ncmVzcxgNIAMoCzIXLmZsZWV0bXEudjEuSm9iUHJvZ3Jlc3MicwoJRmFpbGVkSm9iEgsKA3JlZhgBIAEoCRINCgVlcnJvchgCIAEoCRIoCgVkZWxheRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglwZXJtYW5lbnQYBCABKAgSDQoFc3RhY2sYBSABKAkiaQoMUG9zdHBvbmVkSm9iEgsKA3JlZhgBIAEoCRIoCgVkZWxheRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZyZWFzb24YAyABKAkSEgoKaG9sZF9xdWV1ZRgEIAEoCCI0CglKb2JSZXN1bHQSCwoDcmVmGAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDCJMCgtKb2JQcm9ncmVzcxILCgNyZWYYASABKAkSDAoEanNvbhgCIAEoCRIQCghuZXdfdGV4dBgDIAEoCRIQCghuZXdfZGF0YRgEIAEoDCKcAQoMV29ya1Jlc3BvbnNlEh0KBGpvYnMYASADKAsyDy5mbGVldG1xLnYxLkpvYhIOCgZjdXJzb3IYAiABKAkSKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SIQoEbG9zdBgEIAMoCzITLmZsZWV0bXEudjEuTG9zdEpvYhIQCgh3YXJuaW5ncxgFIAMoCSK0AwoDSm9iEgsKA2tleRgBIAEoCRIMCgR0ZXh0GAIgASgJEgwKBGRhdGEYAyABKAwSLQoHaGVhZGVycxgEIAMoCzIcLmZsZWV0bXEudjEuSm9iLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBILCgNyZWYYCyABKAkSDgoGam9iX2lkGAwgASgJEg8KB2F0dGVtcHQYDSABKA0SEgoKbGFzdF9lcnJvchgOIAEoCRILCgNydW4YDyABKAQSFAoMc3RyZWFtX3RvcGljGBAgASgJEhIKCnN0cmVhbV9rZXkYESABKAkaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCCgoIX3Jhd19rZXkiKQoHTG9zdEpvYhILCgNyZWYYASABKAkSEQoJY2FuY2VsbGVkGAIgASgIIngKEkNyZWF0ZVRva2VuUmVxdWVzdBIPCgdzdWJqZWN0GAEgASgJEiQKBmdyYW50cxgCIAMoCzIULmZsZWV0bXEudjEuS2V5R3JhbnQSKwoIbGlmZXRpbWUYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iiQEKCEtleUdyYW50EhEKCW9wZXJhdGlvbhgBIAEoCRINCgV0b3BpYxgCIAEoCRILCgNrZXkYAyABKAkSEgoKa2V5X3ByZWZpeBgEIAEoCRIRCglrZXlzX2Zyb20YBSABKAkSFQoNa2V5X3NlcGFyYXRvchgGIAEoCRIQCghhbGxfa2V5cxgHIAEoCCJTChNDcmVhdGVUb2tlblJlc3BvbnNlEg0KBXRva2VuGAEgASgJEi0KCmV4cGlyZXNfaW4YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iJgoTUmV2b2tlVG9rZW5zUmVxdWVzdBIPCgdzdWJqZWN0GAEgASgJIhYKFFJldm9rZVRva2Vuc1Jlc3BvbnNlIpcBCgxXYXRjaFJlcXVlc3QSHwoFZmVlZHMYASADKAsyEC5mbGVldG1xLnYxLkZlZWQSDwoHYXNfdGV4dBgCIAEoCBIZChFjb250aW51ZV9vbl9lcnJvchgDIAEoCBInCgR3YWl0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCWNsaWVudF9pZBgFIAEoCSLBAQoERmVlZBINCgV0b3BpYxgBIAEoCRIMCgRrZXlzGAIgAygJEhQKDGtleV9wcmVmaXhlcxgDIAMoCRIQCghhbGxfa2V5cxgEIAEoCBIiCgRyb29tGAUgASgLMhQuZmxlZXRtcS52MS5Sb29tRmVlZBIgCgNqb2IYBiABKAsyEy5mbGVldG1xLnYxLkpvYkZlZWQSDgoGY3Vyc29yGAcgASgJEgwKBGxhc3QYCCABKA0SEAoIcmF3X2tleXMYCSADKAwiOAoIUm9vbUZlZWQSDAoEbmFtZRgBIAEoCRIeCgVlbnRlchgCIAEoCzIPLmZsZWV0bXEudjEuVGFiImQKA1RhYhIKCgJpZBgBIAEoCRINCgVzdGF0ZRgCIAEoCRIxCg5zdGF0ZV9saWZldGltZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdzdWJqZWN0GAQgASgJIkcKB0pvYkZlZWQSCwoDcmVmGAEgASgJEg4KBmpvYl9pZBgCIAEoCRIOCgZjaHVua3MYAyABKAgSDwoHY29tcGFjdBgEIAEoCCJcCg1XYXRjaFJlc3BvbnNlEicKB3VwZGF0ZXMYASADKAsyFi5mbGVldG1xLnYxLkZlZWRVcGRhdGUSFQoId2F0Y2hfaWQYAiABKAlIAIgBAUILCglfd2F0Y2hfaWQifQoSVXBkYXRlV2F0Y2hSZXF1ZXN0EhAKCHdhdGNoX2lkGAEgASgJEg4KBnJlbW92ZRgCIAMoDRIdCgNhZGQYAyADKAsyEC5mbGVldG1xLnYxLkZlZWQSEwoLZmlyc3RfaW5kZXgYBCABKA0SEQoJY2xpZW50X2lkGAUgASgJIhUKE1VwZGF0ZVdhdGNoUmVzcG9uc2UiowMKCkZlZWRVcGRhdGUSDAoEZmVlZBgBIAEoDRIOCgZjdXJzb3IYAiABKAkSKwoIbWVzc2FnZXMYAyADKAsyGS5mbGVldG1xLnYxLlB1bGxlZE1lc3NhZ2USJQoIZXJhc3VyZXMYBCADKAsyEy5mbGVldG1xLnYxLkVyYXN1cmUSDQoFb2xkZXIYBSABKAkSCwoDbGFnGAYgASgNEhMKC2RlbmllZF9rZXlzGAcgAygJEg0KBXJlc2V0GAggASgIEiMKB21lbWJlcnMYCSADKAsyEi5mbGVldG1xLnYxLk1lbWJlchIMCgRsZWZ0GAogAygJEiYKB291dGNvbWUYCyABKAsyFS5mbGVldG1xLnYxLkpvYlN0YXR1cxIkCgVlcnJvchgMIAEoCzIVLmZsZWV0bXEudjEuRmVlZEVycm9yEhAKCHdhcm5pbmdzGA0gAygJEiIKBmNodW5rcxgOIAEoCzISLmZsZWV0bXEudjEuQ2h1bmtzEiwKD3Jhd19kZW5pZWRfa2V5cxgPIAEoCzITLmZsZWV0bXEudjEuUmF3S2V5cyIXCgdSYXdLZXlzEgwKBGtleXMYASADKAwiJQoGQ2h1bmtzEg0KBXRleHRzGAEgAygJEgwKBGRhdGEYAiADKAwicwoHRXJhc3VyZRILCgNrZXkYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhMKC2Zyb21fb2Zmc2V0GAMgASgEEhEKCXRvX29mZnNldBgEIAEoBBIUCgdyYXdfa2V5GAUgASgMSACIAQFCCgoIX3Jhd19rZXkiKAoGTWVtYmVyEg8KB3N1YmplY3QYASABKAkSDQoFc3RhdGUYAiABKAkiPQoJRmVlZEVycm9yEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyaWFibGUYAyABKAgiqQEKDkhpc3RvcnlSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEgwKBGtleXMYAiADKAkSFAoMa2V5X3ByZWZpeGVzGAMgAygJEg0KBWxpbWl0GAQgASgNEg4KBmJlZm9yZRgFIAEoCRIPCgdwZXJfa2V5GAYgASgIEg8KB2FzX3RleHQYByABKAgSEQoJY2xpZW50X2lkGAggASgJEhAKCHJhd19rZXlzGAkgAygMIlwKD0hpc3RvcnlSZXNwb25zZRIrCghtZXNzYWdlcxgBIAMoCzIZLmZsZWV0bXEudjEuUHVsbGVkTWVzc2FnZRINCgVvbGRlchgCIAEoCRINCgVuZXdlchgDIAEoCSKIAQoNR2V0Sm9iUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRILCgNyZWYYAiABKAkSDgoGam9iX2lkGAMgASgJEicKBHdhaXQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXNfdGV4dBgFIAEoCBIRCgljbGllbnRfaWQYBiABKAkiNAoOR2V0Sm9iUmVzcG9uc2USIgoDam9iGAEgASgLMhUuZmxlZXRtcS52MS5Kb2JTdGF0dXMiyQEKCUpvYlN0YXR1cxILCgNyZWYYASABKAkSIwoFc3RhdGUYAiABKA4yFC5mbGVldG1xLnYxLkpvYlN0YXRlEg8KB2F0dGVtcHQYAyABKA0SEAoIcHJvZ3Jlc3MYBCABKAkSEgoKaGFzX3Jlc3VsdBgFIAEoCBIMCgR0ZXh0GAYgASgJEgwKBGRhdGEYByABKAwSDQoFZXJyb3IYCCABKAkSKAoEdGltZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiUQoQQ2FuY2VsSm9iUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRILCgNyZWYYAiABKAkSDgoGam9iX2lkGAMgASgJEhEKCWNsaWVudF9pZBgEIAEoCSImChFDYW5jZWxKb2JSZXNwb25zZRIRCgljYW5jZWxsZWQYASABKAgiYgoSU2V0UHJlc2VuY2VSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEgwKBHJvb20YAiABKAkSHAoDdGFiGAMgASgLMg8uZmxlZXRtcS52MS5UYWISEQoJY2xpZW50X2lkGAQgASgJIhUKE1NldFByZXNlbmNlUmVzcG9uc2UqRAoFU3RhcnQSFQoRU1RBUlRfVU5TUEVDSUZJRUQQABISCg5TVEFSVF9FQVJMSUVTVBABEhAKDFNUQVJUX0xBVEVTVBACKscBCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFKT0JfU1RBVEVfV0FJVElORxABEhUKEUpPQl9TVEFURV9ERUxBWUVEEAISFQoRSk9CX1NUQVRFX1JVTk5JTkcQAxISCg5KT0JfU1RBVEVfREVBRBAEEhcKE0pPQl9TVEFURV9DT01QTEVURUQQBRIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAYSFQoRSk9CX1NUQVRFX1VOS05PV04QBzKcBgoOTWVzc2FnZVNlcnZpY2USQgoHUHVibGlzaBIaLmZsZWV0bXEudjEuUHVibGlzaFJlcXVlc3QaGy5mbGVldG1xLnYxLlB1Ymxpc2hSZXNwb25zZRI5CgRQdWxsEhcuZmxlZXRtcS52MS5QdWxsUmVxdWVzdBoYLmZsZWV0bXEudjEuUHVsbFJlc3BvbnNlEjkKBFdvcmsSFy5mbGVldG1xLnYxLldvcmtSZXF1ZXN0GhguZmxlZXRtcS52MS5Xb3JrUmVzcG9uc2USTgoLQ3JlYXRlVG9rZW4SHi5mbGVldG1xLnYxLkNyZWF0ZVRva2VuUmVxdWVzdBofLmZsZWV0bXEudjEuQ3JlYXRlVG9rZW5SZXNwb25zZRJRCgxSZXZva2VUb2tlbnMSHy5mbGVldG1xLnYxLlJldm9rZVRva2Vuc1JlcXVlc3QaIC5mbGVldG1xLnYxLlJldm9rZVRva2Vuc1Jlc3BvbnNlEj4KBVdhdGNoEhguZmxlZXRtcS52MS5XYXRjaFJlcXVlc3QaGS5mbGVldG1xLnYxLldhdGNoUmVzcG9uc2UwARJOCgtVcGRhdGVXYXRjaBIeLmZsZWV0bXEudjEuVXBkYXRlV2F0Y2hSZXF1ZXN0Gh8uZmxlZXRtcS52MS5VcGRhdGVXYXRjaFJlc3BvbnNlEkIKB0hpc3RvcnkSGi5mbGVldG1xLnYxLkhpc3RvcnlSZXF1ZXN0GhsuZmxlZXRtcS52MS5IaXN0b3J5UmVzcG9uc2USPwoGR2V0Sm9iEhkuZmxlZXRtcS52MS5HZXRKb2JSZXF1ZXN0GhouZmxlZXRtcS52MS5HZXRKb2JSZXNwb25zZRJICglDYW5jZWxKb2ISHC5mbGVldG1xLnYxLkNhbmNlbEpvYlJlcXVlc3QaHS5mbGVldG1xLnYxLkNhbmNlbEpvYlJlc3BvbnNlEk4KC1NldFByZXNlbmNlEh4uZmxlZXRtcS52MS5TZXRQcmVzZW5jZVJlcXVlc3QaHy5mbGVldG1xLnYxLlNldFByZXNlbmNlUmVzcG9uc2VCJkIMRmxlZXRtcVByb3RvUAFaFGZsZWV0bXEvdjE7ZmxlZXRtcXYxYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * The request of Publish. It may have up to 4 MiB.
@@ -54,8 +54,7 @@ export type PublishRequest = Message$1<"fleetmq.v1.PublishRequest"> & {
   clientId: string;
 
   /**
-   * Set by FleetMQ's full client for a heartbeat of presence. If the caller loses its token or its room while that heartbeat
-   * lasts, the gateway writes the tab's leave. Other callers enter a room with Watch.
+   * Ignored. To enter a room, use Watch.
    *
    * @generated from field: bool presence_heartbeat = 5;
    */
@@ -1166,7 +1165,7 @@ export const RevokeTokensResponseSchema: GenMessage<RevokeTokensResponse> = /*@_
  */
 export type WatchRequest = Message$1<"fleetmq.v1.WatchRequest"> & {
   /**
-   * At most 1,000 feeds. To change them, cancel the call and make another.
+   * At most 1,000 feeds. To change them, use UpdateWatch, or cancel the call and make another.
    *
    * @generated from field: repeated fleetmq.v1.Feed feeds = 1;
    */
@@ -1273,6 +1272,13 @@ export type Feed = Message$1<"fleetmq.v1.Feed"> & {
    * @generated from field: uint32 last = 8;
    */
   last: number;
+
+  /**
+   * Further keys, which need not be valid UTF-8. They count as keys.
+   *
+   * @generated from field: repeated bytes raw_keys = 9;
+   */
+  rawKeys: Uint8Array[];
 };
 
 /**
@@ -1411,6 +1417,13 @@ export type WatchResponse = Message$1<"fleetmq.v1.WatchResponse"> & {
    * @generated from field: repeated fleetmq.v1.FeedUpdate updates = 1;
    */
   updates: FeedUpdate[];
+
+  /**
+   * Identifies the call in UpdateWatch. Only the first response has it, and only with continue_on_error and without wait.
+   *
+   * @generated from field: optional string watch_id = 2;
+   */
+  watchId?: string | undefined;
 };
 
 /**
@@ -1421,13 +1434,79 @@ export const WatchResponseSchema: GenMessage<WatchResponse> = /*@__PURE__*/
   messageDesc(file_fleetmq_v1_fleetmq, 26);
 
 /**
+ * The request of UpdateWatch.
+ *
+ * @generated from message fleetmq.v1.UpdateWatchRequest
+ */
+export type UpdateWatchRequest = Message$1<"fleetmq.v1.UpdateWatchRequest"> & {
+  /**
+   * From the Watch's first response.
+   *
+   * @generated from field: string watch_id = 1;
+   */
+  watchId: string;
+
+  /**
+   * The indexes of the feeds to stop. Their updates that are in flight still arrive. An index without a running feed is
+   * ignored. The Watch ends when it has no feeds left.
+   *
+   * @generated from field: repeated uint32 remove = 2;
+   */
+  remove: number[];
+
+  /**
+   * The feeds to start. A Watch can run 1,000 feeds at a time, and 2,000 in its lifetime. Together with the requests that
+   * have added them, its own request must fit in limits.message-bytes.
+   *
+   * @generated from field: repeated fleetmq.v1.Feed add = 3;
+   */
+  add: Feed[];
+
+  /**
+   * The index of the first feed in add, which is the number of feeds that the Watch has had so far.
+   *
+   * @generated from field: uint32 first_index = 4;
+   */
+  firstIndex: number;
+
+  /**
+   * Identifies the application in quotas. Optional, and at most 249 bytes.
+   *
+   * @generated from field: string client_id = 5;
+   */
+  clientId: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.UpdateWatchRequest.
+ * Use `create(UpdateWatchRequestSchema)` to create a new message.
+ */
+export const UpdateWatchRequestSchema: GenMessage<UpdateWatchRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 27);
+
+/**
+ * The response of UpdateWatch.
+ *
+ * @generated from message fleetmq.v1.UpdateWatchResponse
+ */
+export type UpdateWatchResponse = Message$1<"fleetmq.v1.UpdateWatchResponse"> & {
+};
+
+/**
+ * Describes the message fleetmq.v1.UpdateWatchResponse.
+ * Use `create(UpdateWatchResponseSchema)` to create a new message.
+ */
+export const UpdateWatchResponseSchema: GenMessage<UpdateWatchResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 28);
+
+/**
  * News of one feed. Each feed's first update shows that it has started, and may have only a cursor.
  *
  * @generated from message fleetmq.v1.FeedUpdate
  */
 export type FeedUpdate = Message$1<"fleetmq.v1.FeedUpdate"> & {
   /**
-   * The feed's index in the request, from 0.
+   * The feed's index in the request, from 0. The feeds of UpdateWatch continue that count.
    *
    * @generated from field: uint32 feed = 1;
    */
@@ -1523,6 +1602,13 @@ export type FeedUpdate = Message$1<"fleetmq.v1.FeedUpdate"> & {
    * @generated from field: fleetmq.v1.Chunks chunks = 14;
    */
   chunks?: Chunks | undefined;
+
+  /**
+   * The same keys as denied_keys, if any of them is not valid UTF-8.
+   *
+   * @generated from field: fleetmq.v1.RawKeys raw_denied_keys = 15;
+   */
+  rawDeniedKeys?: RawKeys | undefined;
 };
 
 /**
@@ -1530,7 +1616,28 @@ export type FeedUpdate = Message$1<"fleetmq.v1.FeedUpdate"> & {
  * Use `create(FeedUpdateSchema)` to create a new message.
  */
 export const FeedUpdateSchema: GenMessage<FeedUpdate> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 27);
+  messageDesc(file_fleetmq_v1_fleetmq, 29);
+
+/**
+ * Keys as bytes.
+ *
+ * @generated from message fleetmq.v1.RawKeys
+ */
+export type RawKeys = Message$1<"fleetmq.v1.RawKeys"> & {
+  /**
+   * The keys.
+   *
+   * @generated from field: repeated bytes keys = 1;
+   */
+  keys: Uint8Array[];
+};
+
+/**
+ * Describes the message fleetmq.v1.RawKeys.
+ * Use `create(RawKeysSchema)` to create a new message.
+ */
+export const RawKeysSchema: GenMessage<RawKeys> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 30);
 
 /**
  * Consecutive chunks of a job. Only one of the lists has entries.
@@ -1558,7 +1665,7 @@ export type Chunks = Message$1<"fleetmq.v1.Chunks"> & {
  * Use `create(ChunksSchema)` to create a new message.
  */
 export const ChunksSchema: GenMessage<Chunks> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 28);
+  messageDesc(file_fleetmq_v1_fleetmq, 31);
 
 /**
  * The messages of one key in a range of offsets have been erased.
@@ -1593,6 +1700,13 @@ export type Erasure = Message$1<"fleetmq.v1.Erasure"> & {
    * @generated from field: uint64 to_offset = 4;
    */
   toOffset: bigint;
+
+  /**
+   * The key, if it is not valid UTF-8.
+   *
+   * @generated from field: optional bytes raw_key = 5;
+   */
+  rawKey?: Uint8Array | undefined;
 };
 
 /**
@@ -1600,7 +1714,7 @@ export type Erasure = Message$1<"fleetmq.v1.Erasure"> & {
  * Use `create(ErasureSchema)` to create a new message.
  */
 export const ErasureSchema: GenMessage<Erasure> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 29);
+  messageDesc(file_fleetmq_v1_fleetmq, 32);
 
 /**
  * A user in a room, who is listed once for all its tabs.
@@ -1628,7 +1742,7 @@ export type Member = Message$1<"fleetmq.v1.Member"> & {
  * Use `create(MemberSchema)` to create a new message.
  */
 export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 30);
+  messageDesc(file_fleetmq_v1_fleetmq, 33);
 
 /**
  * Why a feed has failed.
@@ -1663,7 +1777,7 @@ export type FeedError = Message$1<"fleetmq.v1.FeedError"> & {
  * Use `create(FeedErrorSchema)` to create a new message.
  */
 export const FeedErrorSchema: GenMessage<FeedError> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 31);
+  messageDesc(file_fleetmq_v1_fleetmq, 34);
 
 /**
  * The request of History.
@@ -1726,6 +1840,13 @@ export type HistoryRequest = Message$1<"fleetmq.v1.HistoryRequest"> & {
    * @generated from field: string client_id = 8;
    */
   clientId: string;
+
+  /**
+   * Further keys, which need not be valid UTF-8. They count as keys.
+   *
+   * @generated from field: repeated bytes raw_keys = 9;
+   */
+  rawKeys: Uint8Array[];
 };
 
 /**
@@ -1733,7 +1854,7 @@ export type HistoryRequest = Message$1<"fleetmq.v1.HistoryRequest"> & {
  * Use `create(HistoryRequestSchema)` to create a new message.
  */
 export const HistoryRequestSchema: GenMessage<HistoryRequest> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 32);
+  messageDesc(file_fleetmq_v1_fleetmq, 35);
 
 /**
  * The response of History.
@@ -1768,7 +1889,7 @@ export type HistoryResponse = Message$1<"fleetmq.v1.HistoryResponse"> & {
  * Use `create(HistoryResponseSchema)` to create a new message.
  */
 export const HistoryResponseSchema: GenMessage<HistoryResponse> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 33);
+  messageDesc(file_fleetmq_v1_fleetmq, 36);
 
 /**
  * The request of GetJob.
@@ -1825,7 +1946,7 @@ export type GetJobRequest = Message$1<"fleetmq.v1.GetJobRequest"> & {
  * Use `create(GetJobRequestSchema)` to create a new message.
  */
 export const GetJobRequestSchema: GenMessage<GetJobRequest> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 34);
+  messageDesc(file_fleetmq_v1_fleetmq, 37);
 
 /**
  * The response of GetJob.
@@ -1846,7 +1967,7 @@ export type GetJobResponse = Message$1<"fleetmq.v1.GetJobResponse"> & {
  * Use `create(GetJobResponseSchema)` to create a new message.
  */
 export const GetJobResponseSchema: GenMessage<GetJobResponse> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 35);
+  messageDesc(file_fleetmq_v1_fleetmq, 38);
 
 /**
  * What has become of a job.
@@ -1923,7 +2044,7 @@ export type JobStatus = Message$1<"fleetmq.v1.JobStatus"> & {
  * Use `create(JobStatusSchema)` to create a new message.
  */
 export const JobStatusSchema: GenMessage<JobStatus> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 36);
+  messageDesc(file_fleetmq_v1_fleetmq, 39);
 
 /**
  * The request of CancelJob.
@@ -1965,7 +2086,7 @@ export type CancelJobRequest = Message$1<"fleetmq.v1.CancelJobRequest"> & {
  * Use `create(CancelJobRequestSchema)` to create a new message.
  */
 export const CancelJobRequestSchema: GenMessage<CancelJobRequest> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 37);
+  messageDesc(file_fleetmq_v1_fleetmq, 40);
 
 /**
  * The response of CancelJob.
@@ -1986,7 +2107,7 @@ export type CancelJobResponse = Message$1<"fleetmq.v1.CancelJobResponse"> & {
  * Use `create(CancelJobResponseSchema)` to create a new message.
  */
 export const CancelJobResponseSchema: GenMessage<CancelJobResponse> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 38);
+  messageDesc(file_fleetmq_v1_fleetmq, 41);
 
 /**
  * The request of SetPresence.
@@ -2028,7 +2149,7 @@ export type SetPresenceRequest = Message$1<"fleetmq.v1.SetPresenceRequest"> & {
  * Use `create(SetPresenceRequestSchema)` to create a new message.
  */
 export const SetPresenceRequestSchema: GenMessage<SetPresenceRequest> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 39);
+  messageDesc(file_fleetmq_v1_fleetmq, 42);
 
 /**
  * The response of SetPresence.
@@ -2043,7 +2164,7 @@ export type SetPresenceResponse = Message$1<"fleetmq.v1.SetPresenceResponse"> & 
  * Use `create(SetPresenceResponseSchema)` to create a new message.
  */
 export const SetPresenceResponseSchema: GenMessage<SetPresenceResponse> = /*@__PURE__*/
-  messageDesc(file_fleetmq_v1_fleetmq, 40);
+  messageDesc(file_fleetmq_v1_fleetmq, 43);
 
 /**
  * Where a new reader or group starts.
@@ -2272,6 +2393,22 @@ export const MessageService: GenService<{
     methodKind: "server_streaming";
     input: typeof WatchRequestSchema;
     output: typeof WatchResponseSchema;
+  },
+  /**
+   * Adds feeds to an open Watch and removes others, without interrupting the rest. The added feeds have the permissions,
+   * quotas and limits of that Watch, and report their failures on its stream. Send one call at a time. A retry changes
+   * nothing.
+   *
+   * The call must reach the Watch's gateway, with the same credentials. Otherwise, or if the Watch has ended or would exceed
+   * a limit, it fails with INVALID_ARGUMENT and changes nothing. After any failure, cancel the Watch and call it again with
+   * the cursors.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.UpdateWatch
+   */
+  updateWatch: {
+    methodKind: "unary";
+    input: typeof UpdateWatchRequestSchema;
+    output: typeof UpdateWatchResponseSchema;
   },
   /**
    * Returns the newest messages with some keys, or those before an earlier page. It costs what it returns.

@@ -24,7 +24,7 @@ export function denialRetries(denials: Denials, clock: Clock): Interceptor {
     const first = next(request);
     if (!(await first.then(hasDenial, isDenialStatus)) || !(await denials.renew(mark, left()))) return await first;
     const response = await next({ ...request, call: left() });
-    if (!hasDenial(response)) denials.noteAllowed();
+    if (!hasDenial(response)) denials.noteAllowed?.();
     return response;
   }
 
@@ -42,7 +42,7 @@ export function denialRetries(denials: Denials, clock: Clock): Interceptor {
       for await (const response of open()) {
         if (responses === 0) {
           if (call.isDenial?.(response)) isRenewed = await renew();
-          else if (isRetry) denials.noteAllowed();
+          else if (isRetry) denials.noteAllowed?.();
         }
         if (isRenewed) break;
         responses++;

@@ -52,8 +52,6 @@ export class Session {
   isEndUser = false;
   /** Each ends an open stream, which may have an older token, so that its caller reopens it with the current credentials. */
   readonly streams = new Set<(isLogout: boolean) => void>();
-  /** Each is called when a new token replaces one that the cluster has refused. */
-  readonly recoveries = new Set<() => void>();
   readonly #deps: SessionDeps;
   readonly #closing = new AbortController();
   /** Undefined if the token cannot be renewed. */
@@ -228,7 +226,6 @@ export class Session {
       usableUntilMs: issued.expiresAtMs - Math.min(marginMaxMs, lifetimeMs / 10),
       onTrialUntilMs,
     };
-    if (this.#wasRefused) for (const listener of this.recoveries) listener();
     this.#wasRefused = false;
     this.isEndUser = issued.value.startsWith(endUserTokenPrefix);
     return this.#token;

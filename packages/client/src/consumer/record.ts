@@ -73,11 +73,6 @@ export class ConsumedRecord<Key, Value> {
     record.#fields = undefined;
   }
 
-  /** When the leader stored the record. It is static, like `discardChanges`, because only the client itself uses it. */
-  static appendTimeOf(record: ConsumedRecord<unknown, unknown>): number {
-    return record.#origin.batch.header.appendTimeMs;
-  }
-
   constructor(origin: Origin<Key, Value>, { start, end, offset }: RecordCursor) {
     this.#origin = origin;
     this.#start = start;

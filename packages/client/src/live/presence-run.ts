@@ -1,263 +1,191 @@
-/** Keeps the full client's presence up to date: one loop follows the room's heartbeats, and another writes this tab's. Neither's failure ends the other. */
-import { MetadataService } from '@fleetmq/gen/client/metadata';
-import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { erases } from '@fleetmq/record';
-import type { HistoryCursor } from '@fleetmq/shared';
-import {
-  DomainError,
-  type Heartbeat,
-  pause,
-  presenceHeartbeatMs,
-  Roster,
-  randomId,
-  subjectHeader,
-  type Timer,
-  ttlMaxMs,
-  whenAborted,
-} from '@fleetmq/shared';
-import { ConsumedRecord } from '../consumer/record.ts';
-import type { CallBounds } from '../options/call-bounds.ts';
-import { checkBody, toClientError } from '../rpc/errors.ts';
-import type { Metadata } from '../rpc/metadata.ts';
-import type { ClientPorts } from '../rpc/ports.ts';
-import { codec } from '../values/serde.ts';
-import type { RecordReader } from './consumer-source.ts';
-import { Heartbeats } from './heartbeats.ts';
-import { checkOwnState, checkTarget } from './presence-checks.ts';
-import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
+/**
+ * Keeps a presence up to date. The gateway lists the room and keeps this tab in it while its feed is open, so the client writes
+ * only changes of its state. A failure to enter or to write does not end the listing.
+ */
+import type { Tab } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { DomainError, pause, randomId, stateLengthMax } from '@fleetmq/shared';
+import { checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
+import { checkOptionsTersely, is, timerMsMax } from '../options/check-options.ts';
+import { toDomainError } from '../rpc/errors.ts';
+import { withSignal } from '../rpc/signals.ts';
+import type { Wire } from '../watch/link.ts';
+import type { Feeds, Update } from '../watch/watch.ts';
+import type { OwnState, PresenceMember, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
 import type { Run } from './run.ts';
 import { isPermanent, repeatSessions } from './sessions.ts';
 
-interface PageGlobals extends Partial<EventTarget> {
-  readonly document?: { readonly hidden: boolean };
-}
-
-interface ClientRun<State> extends Run<PresenceSnapshot<State>> {
-  readonly client: RecordReader;
-  readonly metadata: Metadata;
-  /** See `Session.recoveries`. */
-  readonly recoveries: Set<() => void>;
-}
-
-/** History is read in growing pages, until one reaches back far enough. Anyone who is missed appears with the next heartbeat. */
-const pageLimits = [50, 750, 5_000];
-const writeMs = 10_000;
-const leaveMs = 2_000;
-/** If the wall clock and the monotonic one differ by this much, the device has slept or its clock was set. */
-const jumpMs = 5_000;
+/** Changes that come faster than this share a write. */
+const gapMs = 250;
+/** After a refusal to enter, only a `set` this much later tries again, because each try replaces the feed. */
+const refusalMs = 5_000;
 
 export class PresenceRun<State> {
-  wake: () => void = () => undefined;
   readonly #target: PresenceTarget;
   readonly #own: () => OwnState | undefined;
-  readonly #run: ClientRun<State>;
-  readonly #ports: ClientPorts;
-  readonly #heartbeats: Heartbeats;
-  #writeError: DomainError | undefined;
-  /** The latest state that has failed its check, and so is not tried again. */
-  #invalid: OwnState | undefined;
-  /** Publishes the roster. Undefined while no session has one. */
-  #refresh: (() => void) | undefined;
+  readonly #run: Run<PresenceSnapshot<State>>;
+  readonly #feeds: Feeds;
+  readonly #tab: string;
+  /** Undefined until the room has been listed. */
+  #members: Map<string, PresenceMember<State>> | undefined;
+  #feed: AbortController | undefined;
+  /** What the current feed does for this tab. It has `entered` once the gateway has responded. */
+  #role: 'watching' | 'entering' | 'entered' = 'watching';
+  /** The state that the room has for this tab, if that is certain. */
+  #written: OwnState | undefined;
+  #hasSentState = false;
+  #refusedAtMs = -Infinity;
+  #ownError: DomainError | undefined;
+  #wakeWriter: (() => void) | undefined;
 
-  constructor(target: PresenceTarget, own: () => OwnState | undefined, run: ClientRun<State>) {
-    checkTarget(target);
+  constructor(
+    target: PresenceTarget,
+    own: () => OwnState | undefined,
+    run: Run<PresenceSnapshot<State>>,
+    feeds: Feeds,
+  ) {
+    checkArgument('topic', target.topic, nameRule);
+    checkArgument('room', target.room, nameRule);
+    const { subject } = checkOptionsTersely('presence()', target.options, { subject: is.string }, invalid);
+    if (subject) checkArgument('subject', subject, nameRule);
     this.#target = target;
     this.#own = own;
     this.#run = run;
-    this.#ports = run.ports;
-    this.#heartbeats = new Heartbeats(randomId(this.#ports.random).slice(0, 12));
+    this.#feeds = feeds;
+    this.#tab = randomId(run.ports.random, 6);
+  }
+
+  wake(): void {
+    if (this.#role === 'watching' && this.#wantsToEnter) this.#feed?.abort();
+    this.#wakeWriter?.();
   }
 
   async follow(): Promise<void> {
-    const ended = new AbortController();
-    const writing = this.#keepWriting(ended.signal);
     try {
-      await repeatSessions(this.#run, (signal) => this.#session(signal));
+      await repeatSessions(this.#run, (signal) => Promise.all([this.#keepListing(signal), this.#keepWriting(signal)]));
     } catch (thrown) {
-      this.#run.publish({ status: 'error', error: toClientError(thrown), members: [] });
+      this.#run.publish({ status: 'error', error: toDomainError(thrown), members: [] });
     }
-    ended.abort();
-    await this.#leave();
-    await writing;
   }
 
-  /** Ends when the device has slept or the tab was frozen, because the feed is then far behind, and the server's time may be unknown. */
-  async #session(signal: AbortSignal): Promise<void> {
-    const { clock, timers } = this.#ports;
-    const { topic, room } = this.#target;
-    const offsetMs = (await this.#readServerTime(signal)) - clock.monotonicMs();
-    const skewMs = clock.wallMs() - clock.monotonicMs();
-    const roster = new Roster<State>();
-    const from = await this.#load(roster, clock.monotonicMs() + offsetMs - ttlMaxMs, signal);
-    let timer: Timer | undefined;
-    let refreshedAtMs = clock.monotonicMs() + offsetMs;
-    const refresh = (): void => {
-      const nowMs = clock.monotonicMs() + offsetMs;
-      const hasJumped = Math.abs(clock.wallMs() - clock.monotonicMs() - skewMs) >= jumpMs;
-      if (hasJumped || nowMs - refreshedAtMs > ttlMaxMs) return void feed.close();
-      refreshedAtMs = nowMs;
-      const { members, untilMs } = roster.at(nowMs);
-      timer?.cancel();
-      timer = timers.after(Math.min(untilMs - nowMs, presenceHeartbeatMs), refresh);
-      this.#publish(members);
-    };
-    const feed = this.#run.client.consumer({
-      topic,
-      onlyKeys: [room],
-      from,
-      signal,
-      unavailableTimeoutMs: Number.POSITIVE_INFINITY,
-      outOfRange: 'earliest',
-      onErase(erasure) {
-        roster.remove(({ partition, offset }) => partition === erasure.partition && erases(erasure, offset));
-        refresh();
-      },
-    });
-    try {
-      this.#refresh = refresh;
-      refresh();
-      for await (const batches of feed.polls()) {
-        for (const { records } of batches) addAll(roster, records);
-        refresh();
+  get #wantsToEnter(): boolean {
+    const own = this.#own();
+    return own !== undefined && own.atMs > this.#refusedAtMs + refusalMs;
+  }
+
+  async #keepListing(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const feed = new AbortController();
+      this.#feed = feed;
+      this.#role = 'watching';
+      try {
+        await withSignal([signal, feed.signal], (inner) => this.#list(inner));
+      } catch (thrown) {
+        if (feed.signal.aborted) continue;
+        if (this.#role === 'watching' || !isPermanent(thrown)) throw thrown;
+        this.#refuse(thrown);
       }
-    } finally {
-      this.#refresh = undefined;
-      timer?.cancel();
     }
-    this.#heartbeats.retry(clock.monotonicMs());
-    this.wake();
   }
 
-  async #readServerTime(signal: AbortSignal): Promise<number> {
-    const { topic } = this.#target;
-    const { gatewayTimeMs } = await this.#run.metadata.call({ signal }, async (channel, call) =>
-      checkBody(await channel.unary(MetadataService.method.getTopicMetadata, { topics: [topic] }, call), topic),
-    );
-    return Number(gatewayTimeMs);
-  }
-
-  async #load(roster: Roster<State>, sinceMs: number, signal: AbortSignal): Promise<HistoryCursor> {
-    const { topic, room } = this.#target;
-    let newer: HistoryCursor | undefined;
-    let before: HistoryCursor | undefined;
-    for (const limit of pageLimits) {
-      const page = await this.#run.client.history({ topic, onlyKeys: [room], limit, before, signal });
-      addAll(roster, page.records);
-      newer ??= page.newer;
-      before = page.older;
-      if (before === undefined || page.records.some((record) => ConsumedRecord.appendTimeOf(record) < sinceMs)) break;
+  async #list(signal: AbortSignal): Promise<void> {
+    const { topic, room: name } = this.#target;
+    for await (const update of this.#feeds.follow(() => ({ topic, room: { name, enter: this.#entry() } }), signal)) {
+      if (this.#role === 'entering') this.#role = 'entered';
+      this.#apply(update);
+      this.#wakeWriter?.();
     }
-    return newer as HistoryCursor;
   }
 
-  #publish(members: PresenceSnapshot<State>['members']): void {
+  /** Returns the tab for a feed that is being sent, if it is to enter the room. */
+  #entry(): Wire<Tab> | undefined {
+    const own = this.#own();
+    this.#role = 'watching';
+    if (own === undefined || !this.#wantsToEnter) return undefined;
+    try {
+      const tab = this.#tabOf(own);
+      // The gateway ignores this state if the tab is in the room already.
+      if (own !== this.#written) this.#written = this.#hasSentState ? undefined : own;
+      this.#hasSentState = true;
+      this.#role = 'entering';
+      this.#ownError = undefined;
+      return tab;
+    } catch (thrown) {
+      this.#ownError = toDomainError(thrown);
+      return undefined;
+    }
+  }
+
+  #refuse(thrown: unknown): void {
+    this.#refusedAtMs = this.#run.ports.clock.monotonicMs();
+    this.#ownError = toDomainError(thrown);
+  }
+
+  #apply({ reset, members = [], left = [] }: Update): void {
+    const isChanged = reset || members.length + left.length > 0;
+    if (reset || this.#members === undefined) this.#members = new Map();
+    for (const { subject = '', state } of members)
+      this.#members.set(subject, { subject, state: state ? JSON.parse(state) : undefined });
+    for (const subject of left) this.#members.delete(subject);
+    if (isChanged) this.#publish([...this.#members.values()].sort((a, b) => (a.subject < b.subject ? -1 : 1)));
+    else this.#publish();
+  }
+
+  #publish(members = this.#run.snapshot().members): void {
     const shown = this.#run.snapshot();
-    const error = this.#writeError;
+    const error = this.#ownError;
     const status = error === undefined ? 'ready' : 'error';
-    const isSame =
-      status === shown.status && error === shown.error && JSON.stringify(members) === JSON.stringify(shown.members);
-    if (!isSame) this.#run.publish({ status, error, members });
+    if (members !== shown.members || status !== shown.status || error !== shown.error)
+      this.#run.publish({ status, error, members });
   }
 
   async #keepWriting(signal: AbortSignal): Promise<void> {
-    const { clock, timers } = this.#ports;
-    this.#watchPage(signal);
-    this.#watchToken(signal);
+    const { clock, timers } = this.#run.ports;
     while (!signal.aborted) {
-      const own = this.#own() === this.#invalid ? undefined : this.#own();
-      const waitMs = own === undefined ? ttlMaxMs : this.#heartbeats.dueAtMs(own) - clock.monotonicMs();
-      if (own !== undefined && waitMs <= 0) await this.#write(own, signal);
-      else
-        await pause(timers, waitMs, signal, (wake) => {
-          this.wake = wake;
+      const own = this.#own();
+      const waitMs =
+        own !== undefined && this.#role === 'entered' ? this.#dueAtMs(own) - clock.monotonicMs() : timerMsMax;
+      if (own !== undefined && waitMs <= 0) {
+        await this.#write(own, signal);
+        await pause(timers, gapMs, signal);
+      } else
+        await pause(timers, Math.min(waitMs, timerMsMax), signal, (wake) => {
+          this.#wakeWriter = wake;
           return () => undefined;
         });
     }
   }
 
-  #watchPage(signal: AbortSignal): void {
-    const page = globalThis as PageGlobals;
-    const onVisibility = (): void => {
-      this.#heartbeats.hiddenAtMs = page.document?.hidden ? this.#ports.clock.monotonicMs() : undefined;
-      this.wake();
-    };
-    onVisibility();
-    page.addEventListener?.('visibilitychange', onVisibility, { signal });
-    page.addEventListener?.('pagehide', () => this.#leave(), { signal });
-  }
-
-  /** After a revocation, the gateway makes this tab leave unless it gets a heartbeat with a new token. */
-  #watchToken(signal: AbortSignal): void {
-    const { recoveries } = this.#run;
-    const onRecovery = (): void => {
-      this.#heartbeats.repeat();
-      this.wake();
-    };
-    recoveries.add(onRecovery);
-    whenAborted(signal, () => recoveries.delete(onRecovery));
+  /** Repeating a state with a lifetime extends it, with one write in each half of that lifetime. */
+  #dueAtMs(own: OwnState): number {
+    const written = this.#written;
+    const forMs = own.options.forMs;
+    if (written === undefined || own.json !== written.json || forMs !== written.options.forMs) return 0;
+    return own === written || forMs === undefined ? Infinity : written.atMs + forMs / 2;
   }
 
   async #write(own: OwnState, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#ports;
-    const { metadata } = this.#run;
+    const { topic, room } = this.#target;
+    this.#written = own;
     try {
-      this.#check(own);
-      const heartbeat = this.#heartbeats.next(own, clock.monotonicMs());
-      await metadata.topic(this.#target.topic, { signal });
-      if (!metadata.isEndUser && !this.#target.options.subject)
-        throw new DomainError('INVALID_REQUEST', "presence needs an end user's token, or the option subject");
-      await this.#send(heartbeat, { timeoutMs: writeMs, signal });
-      this.#writeError = undefined;
+      await this.#feeds.link.call('SetPresence', () => ({ topic, room, tab: this.#tabOf(own) }), { signal });
+      this.#ownError = undefined;
     } catch (thrown) {
-      if (isPermanent(thrown)) this.#writeError = toClientError(thrown);
-      else this.#heartbeats.retry(clock.monotonicMs());
+      if (isPermanent(thrown) && !signal.aborted) this.#ownError = toDomainError(thrown);
+      else this.#written = undefined;
     }
-    this.#refresh?.();
+    if (!signal.aborted) this.#publish();
   }
 
-  #check(own: OwnState): void {
-    try {
-      checkOwnState(own);
-    } catch (error) {
-      this.#invalid = own;
-      // Only a write ends the error, even if the next state is the one that the room has.
-      this.#heartbeats.repeat();
-      throw error;
-    }
-  }
-
-  /** If this write is refused, the gateway writes the leave. After any other failure, the tab's last heartbeat expires. */
-  async #leave(): Promise<void> {
-    if (!this.#heartbeats.hasEntered) return;
-    const heartbeat = this.#heartbeats.leave(this.#ports.clock.monotonicMs());
-    await this.#send(heartbeat, { timeoutMs: leaveMs }).catch(() => undefined);
-  }
-
-  /**
-   * A producer would hold a leave back until the write before it has finished, which a closing tab cannot wait for. Heartbeats need
-   * neither its order nor its protection from duplicates, because they are numbered.
-   */
-  async #send(heartbeat: Heartbeat, bounds: CallBounds): Promise<void> {
-    const { topic, room, options } = this.#target;
-    const { metadata } = this.#run;
-    const headers = options.subject && !metadata.isEndUser ? { [subjectHeader]: options.subject } : {};
-    const messages = [{ key: room, text: JSON.stringify(heartbeat), headers }];
-    await metadata.call(bounds, (channel, call) =>
-      channel.unary(MessageService.method.publish, { topic, messages, presenceHeartbeat: true }, call),
-    );
-  }
-}
-
-function addAll(roster: Roster<unknown>, records: readonly ConsumedRecord<string, Uint8Array>[]): void {
-  for (const record of records) {
-    const { subject, valueBytes, partition, offset } = record;
-    if (subject === undefined || valueBytes === undefined) continue;
-    roster.add({
-      subject,
-      text: codec.string.decode(valueBytes),
-      partition,
-      offset,
-      timeMs: ConsumedRecord.appendTimeOf(record),
-    });
+  /** Throws if the state is invalid. */
+  #tabOf({ json, atMs, options }: OwnState): Wire<Tab> {
+    const { forMs } = checkOptionsTersely('set()', options, { forMs: is.number(1) }, invalid);
+    if (json !== undefined && json.length > stateLengthMax)
+      throw new DomainError(
+        'INVALID_REQUEST',
+        `a presence state can have at most ${stateLengthMax} characters of JSON`,
+      );
+    const ageMs = this.#run.ports.clock.monotonicMs() - atMs;
+    const stateLifetime = forMs === undefined ? undefined : this.#feeds.link.duration(Math.max(0, forMs - ageMs));
+    return { id: this.#tab, state: json, stateLifetime, subject: this.#target.options.subject };
   }
 }

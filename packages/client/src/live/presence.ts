@@ -1,8 +1,9 @@
-/** `client.presence()`: who is in a room, and with which state. Its client's `PresenceRunner` keeps it up to date. */
+/** `client.presence()`: who is in a room, and with which state. `presence-run.ts` keeps it up to date. */
 
+import type { PresenceRun } from './presence-run.ts';
 import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
 import type { Run } from './run.ts';
-import type { LiveDeps, PresenceRunner, Runners } from './runners.ts';
+import type { LiveDeps, Runners } from './runners.ts';
 import { LiveStore } from './store.ts';
 
 /**
@@ -15,7 +16,7 @@ export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
   readonly #target: PresenceTarget;
   readonly #deps: LiveDeps;
   #own: OwnState | undefined;
-  #run: PresenceRunner | undefined;
+  #run: PresenceRun<State> | undefined;
 
   constructor(target: PresenceTarget, deps: LiveDeps) {
     super(deps, { status: 'loading', members: [] });

@@ -1,16 +1,10 @@
-/** What views and presences need of their client. The full client and the page's client each have their own way to the gateway. */
+/** What views and presences need of their client. The full client loads the code that runs them on demand. */
 import type { ClientPorts } from '../rpc/ports.ts';
+import type { PresenceRun } from './presence-run.ts';
 import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
 import type { Run } from './run.ts';
 import type { ViewRun } from './view-run.ts';
 import type { ViewOptions, ViewSnapshot } from './view-types.ts';
-
-export interface PresenceRunner {
-  /** Call it after the tab's own state has changed. */
-  wake(): void;
-  /** Resolves once the run's signal has aborted and it has cleaned up. */
-  follow(): Promise<void>;
-}
 
 /** Both throw INVALID_REQUEST for an invalid option. */
 export interface Runners {
@@ -19,7 +13,7 @@ export interface Runners {
     target: PresenceTarget,
     own: () => OwnState | undefined,
     run: Run<PresenceSnapshot<State>>,
-  ): PresenceRunner;
+  ): PresenceRun<State>;
 }
 
 export interface LiveDeps {

@@ -3,17 +3,17 @@
  * short. After a failure or a long outage, a new session loads as many records again, while the old ones stay visible.
  */
 
-import type { HistoryCursor } from '@fleetmq/shared';
 import { pause } from '@fleetmq/shared';
 import { checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkOptionsTersely, is } from '../options/check-options.ts';
 import { toDomainError } from '../rpc/errors.ts';
 import { bytesSerde, type Serde } from '../values/serde.ts';
+import type { Feeds, Update } from '../watch/watch.ts';
 import type { Run } from './run.ts';
 import { repeatSessions } from './sessions.ts';
 import { ViewFeed } from './view-feed.ts';
 import { type PageRequest, ViewList } from './view-list.ts';
-import type { SourcePage, SourceRecord, ViewSource } from './view-source.ts';
+import { keysRule, readPage, recordsOf, type SourcePage, type SourceRecord } from './view-source.ts';
 import type { ViewKeys, ViewOptions, ViewSnapshot } from './view-types.ts';
 import type { Entry } from './window.ts';
 
@@ -38,14 +38,17 @@ const idleMs = 3_600_000;
 const growthMax = 1_000;
 /** Even a short list reads this much of a backlog before it loads again, because that takes a pause and two calls. */
 const backlogMin = 200;
+/** A feed that is this many offsets behind a partition's end is reading a backlog. */
+const backlogLag = 1_000;
 
 export class ViewRun<Value> {
   #options: ViewOptions<Value>;
   readonly #run: Run<ViewSnapshot<Value>>;
-  readonly #source: ViewSource;
+  readonly #feeds: Feeds;
   readonly #limit: number;
   #capacity: number;
   #growthLeft = 0;
+  #backlogCount = 0;
   /** Undefined between sessions. */
   #list: ViewList<Value> | undefined;
   #feed: ViewFeed | undefined;
@@ -55,11 +58,11 @@ export class ViewRun<Value> {
   #older: Promise<void> | undefined;
   #onOlder: (() => void) | undefined;
 
-  constructor(given: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>, source: ViewSource) {
+  constructor(given: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>, feeds: Feeds) {
     const options = checkOptionsTersely('view()', given, rules, invalid);
     checkArgument('topic', options.topic, nameRule);
-    source.check(options);
-    this.#source = source;
+    checkArgument('onlyKeys', options.onlyKeys, keysRule);
+    this.#feeds = feeds;
     this.#options = options;
     this.#run = run;
     this.#limit = options.limit ?? 50;
@@ -93,12 +96,8 @@ export class ViewRun<Value> {
 
   /** Returns false if the view must load again instead. That takes only one page of `limit` records without `perKey`. */
   setKeys(onlyKeys: ViewKeys): boolean {
-    try {
-      this.#source.check({ ...this.#options, onlyKeys });
-    } catch {
-      return false; // The next run reports the error.
-    }
-    if (this.#run.signal.aborted || !this.#list?.setKeys(onlyKeys)) return false;
+    // The next run reports invalid keys.
+    if (!keysRule.accepts(onlyKeys) || this.#run.signal.aborted || !this.#list?.setKeys(onlyKeys)) return false;
     this.#options = { ...this.#options, onlyKeys };
     if (this.#phase === 'ready') this.#phase = 'adding keys';
     this.#feed?.setKeys(onlyKeys);
@@ -113,10 +112,12 @@ export class ViewRun<Value> {
     this.#phase = 'filling';
     const page = await this.#readPage(list, list.nextRequest(this.#capacity) as PageRequest, signal);
     // Only a feed says which keys are lost, so it opens first if the page is denied.
-    const { newer: from, continueFeed } = page ?? (await this.#source.readPage(this.#options, noKeys, signal));
-    if (page === undefined) list.startAt(from);
-    this.#feed = this.#createFeed(list, from);
-    await Promise.race([this.#feed.follow(signal, continueFeed), this.#keepFilled(list, page === undefined, signal)]);
+    const start = page ?? (await readPage(this.#feeds, this.#options.topic, noKeys, signal));
+    if (page === undefined) list.startAt(start.newer);
+    this.#backlogCount = 0;
+    this.#feed = new ViewFeed(this.#feeds, this.#options, start);
+    const following = this.#feed.follow(signal, (update) => this.#take(list, update));
+    await Promise.race([following, this.#keepFilled(list, page === undefined, signal)]);
   }
 
   #endSession(): void {
@@ -131,24 +132,19 @@ export class ViewRun<Value> {
     this.#older = undefined;
   }
 
-  #createFeed(list: ViewList<Value>, from: HistoryCursor): ViewFeed {
-    return new ViewFeed(this.#source, this.#options, from, {
-      onRecords: (records) => {
-        const entries = records.map((record) => this.#entryOf(record));
-        if (this.#growthLeft > 0) this.#growFor(entries, list);
-        list.add(entries);
-        this.#onChange();
-      },
-      onErase: (erasure) => {
-        list.erase(erasure);
-        this.#onChange();
-      },
-      onDenied: (keys) => {
-        list.deny(keys);
-        this.#onChange();
-      },
-      backlogMax: () => (this.#growthLeft > 0 ? Number.POSITIVE_INFINITY : Math.max(backlogMin, list.entryCount)),
-    });
+  /** Returns false once it has read so much of a backlog that loading the list again is cheaper than reading on. */
+  #take(list: ViewList<Value>, { messages, erasures = [], deniedKeys = [], lag = 0 }: Update): boolean {
+    const entries = recordsOf(messages).map((record) => this.#entryOf(record));
+    if (entries.length + erasures.length + deniedKeys.length === 0) return true;
+    if (deniedKeys.length > 0) list.deny(deniedKeys);
+    if (this.#growthLeft > 0) this.#growFor(entries, list);
+    list.add(entries);
+    for (const { key = '', partition = 0, fromOffset = 0, toOffset } of erasures)
+      list.erase({ key, partition, fromOffset: Number(fromOffset), toOffset: Number(toOffset) });
+    if (this.#wake !== undefined) this.#wake();
+    else this.#publish();
+    this.#backlogCount = lag > backlogLag ? this.#backlogCount + entries.length : 0;
+    return this.#growthLeft > 0 || this.#backlogCount <= Math.max(backlogMin, list.entryCount);
   }
 
   #growFor(entries: readonly Entry<Value>[], list: ViewList<Value>): void {
@@ -157,11 +153,6 @@ export class ViewRun<Value> {
     this.#growthLeft -= growth;
     this.#capacity += growth;
     list.setCapacity(this.#capacity);
-  }
-
-  #onChange(): void {
-    if (this.#wake !== undefined) this.#wake();
-    else this.#publish();
   }
 
   async #keepFilled(list: ViewList<Value>, isDenied: boolean, signal: AbortSignal): Promise<void> {
@@ -201,7 +192,7 @@ export class ViewRun<Value> {
     signal: AbortSignal,
   ): Promise<Omit<SourcePage, 'records'> | undefined> {
     try {
-      const { records, ...page } = await this.#source.readPage(this.#options, request, signal);
+      const { records, ...page } = await readPage(this.#feeds, this.#options.topic, request, signal);
       list.addPage(request, { ...page, entries: records.map((record) => this.#entryOf(record)) });
       return page;
     } catch (thrown) {
@@ -228,16 +219,10 @@ export class ViewRun<Value> {
 
   #entryOf(source: SourceRecord): Entry<Value> {
     const { value: serde = bytesSerde as Serde<unknown> as Serde<Value>, idOf, isEdit } = this.#options;
-    const { key, bytes, partition, offset, timestampMs, appendTimeMs, subject } = source;
+    const { key, bytes, partition, offset, timestampMs, timeMs, subject } = source;
     const id = `${partition}:${offset}`;
     const position = { key, partition, offset };
-    const unreadable = {
-      ...position,
-      timeMs: appendTimeMs,
-      record: undefined,
-      identity: id,
-      isEdit: false,
-    };
+    const unreadable = { ...position, timeMs, record: undefined, identity: id, isEdit: false };
     if (bytes === undefined) return unreadable;
     try {
       const value = serde.decode(bytes);

@@ -1,32 +1,32 @@
-/** Makes a page's unary calls with its token, and retries them. Only calls that are safe to repeat come here. */
+/** The page's link to its gateway. It adds the token to calls, and retries the unary ones, which are all safe to repeat. */
 import type {
   CancelJobRequest,
   CancelJobResponse,
   GetJobRequest,
   GetJobResponse,
-  HistoryRequest,
-  HistoryResponse,
   PublishRequest,
   PublishResponse,
-  SetPresenceRequest,
+  UpdateWatchRequest,
+  WatchRequest,
+  WatchResponse,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import type { DomainError } from '@fleetmq/shared';
+import { backoffMs, type DomainError, pause, whenAborted } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { limitsOf } from '../rpc/browser-limits.ts';
+import type { ServerStreamCall } from '../rpc/channel.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { withSignal } from '../rpc/signals.ts';
-import type { Json } from './json.ts';
+import { onEvent, withSignal } from '../rpc/signals.ts';
+import type { Link, LiveMethods, Wire } from '../watch/link.ts';
+import { toDurationText } from './json.ts';
 import { type Token, type Tokens, whoAmI } from './tokens.ts';
 import type { Transport } from './transport.ts';
 
-interface Methods {
+interface Methods extends LiveMethods {
   readonly Publish: [PublishRequest, PublishResponse];
-  readonly History: [HistoryRequest, HistoryResponse];
   readonly GetJob: [GetJobRequest, GetJobResponse];
   readonly CancelJob: [CancelJobRequest, CancelJobResponse];
-  readonly SetPresence: [SetPresenceRequest, object];
 }
 
 interface CallOptions extends CallBounds {
@@ -36,28 +36,79 @@ interface CallOptions extends CallBounds {
   readonly after?: Promise<void> | undefined;
 }
 
-export const messageService = 'fleetmq.v1.MessageService';
+const messageService = 'fleetmq.v1.MessageService';
 /** A request on a dead network would otherwise hang for minutes. */
 const attemptMs = 20_000;
+const backoff = { baseMs: 200, maxMs: 5_000 };
 
-export class Calls {
+export class Calls implements Link {
+  readonly closing: AbortSignal;
+  readonly asText = true;
+  readonly duration = toDurationText;
   readonly transport: Transport;
-  readonly tokens: Tokens;
+  readonly denials: Tokens;
   readonly #timeoutMs: number;
 
   constructor(transport: Transport, tokens: Tokens, timeoutMs: number) {
     this.transport = transport;
-    this.tokens = tokens;
+    this.closing = transport.closing.signal;
+    this.denials = tokens;
     this.#timeoutMs = timeoutMs;
   }
 
   /** `build` runs for each attempt. */
   call<Name extends keyof Methods>(
     name: Name,
-    build: () => Json<Methods[Name][0]>,
+    build: () => Wire<Methods[Name][0]>,
     options: CallOptions,
-  ): Promise<Json<Methods[Name][1]>> {
+  ): Promise<Wire<Methods[Name][1]>> {
     return this.#request(`${messageService}/${name}`, build, options);
+  }
+
+  async *watch(body: Wire<WatchRequest>, call: ServerStreamCall): AsyncGenerator<Wire<WatchResponse>> {
+    const { transport, denials: tokens } = this;
+    let token: Token | undefined;
+    // `Watch` aborts a silent call with this code.
+    const stopListening = whenAborted(call.signal, () => {
+      if (call.signal.reason.code === 'NOT_AVAILABLE') transport.setState('reconnecting');
+    });
+    try {
+      token = await tokens.get();
+      const request = { method: `${messageService}/Watch`, body, token: token.value };
+      const open = (signal: AbortSignal) => transport.stream<Wire<WatchResponse>>({ ...request, signal }, call.onData);
+      // A probe has no feeds, and must not wait for its turn.
+      const limits = body.feeds && limitsOf(transport.url);
+      yield* limits?.slots.run(call, open) ?? open(call.signal);
+    } catch (thrown) {
+      throw tokens.explain(token, thrown);
+    } finally {
+      stopListening();
+    }
+  }
+
+  updateWatch(body: Wire<UpdateWatchRequest>, timeoutMs: number, outer: AbortSignal): Promise<unknown> {
+    const send = async (signal: AbortSignal): Promise<unknown> => {
+      const token = await this.denials.get();
+      return await this.transport.unary({ method: `${messageService}/UpdateWatch`, body, token: token.value, signal });
+    };
+    return this.#attempt(send, timeoutMs, outer);
+  }
+
+  backOff(attempt: number, error: DomainError, signal: AbortSignal): Promise<void> {
+    const delayMs = Math.max(backoffMs(attempt, backoff, ambientPorts.random), error.retryAfterMs ?? 0);
+    return pause(ambientPorts.timers, delayMs, signal, (wake) => onEvent('online', wake));
+  }
+
+  isCrowded(): boolean {
+    return limitsOf(this.transport.url)?.tabs()?.isCrowded(1) === true;
+  }
+
+  /**
+   * Memberships can deny some of several keys. A feed names those only in its second update, so the view would become ready without
+   * its `deniedKeys`.
+   */
+  feedsFirstPage(keyCount: number): boolean {
+    return this.denials.mayHaveMemberships ? keyCount === 1 : keyCount > 0;
   }
 
   /** Resolves when the gateway has accepted the token. */
@@ -67,14 +118,14 @@ export class Calls {
 
   #request<Response>(method: string, build: () => object, options: CallOptions): Promise<Response> {
     const { timeoutMs = this.#timeoutMs, onFailure, after } = options;
-    const { transport, tokens } = this;
+    const { transport, denials: tokens } = this;
     const { clock } = ambientPorts;
     const untilMs = clock.monotonicMs() + timeoutMs;
-    return withSignal([transport.closing.signal, options.signal], async (signal) => {
-      let mayRenew = tokens.canRenew;
+    return withSignal([this.closing, options.signal], async (signal) => {
+      let mayRenew = true;
       for (let attempt = 1; ; attempt++) {
         if (signal.aborted) throw cancelled(signal.reason);
-        const { count } = tokens;
+        const mark = tokens.mark();
         let sent: Token | undefined;
         const send = async (inner: AbortSignal): Promise<Response> => {
           await after;
@@ -91,11 +142,9 @@ export class Calls {
         } catch (thrown) {
           const error = tokens.explain(sent, thrown);
           if (sent !== undefined) onFailure?.(error);
-          if (error.code === 'UNAUTHORIZED' && mayRenew) {
-            // The application may have granted more since it issued the token.
-            mayRenew = false;
-            await tokens.renewSince(count).catch(() => Promise.reject(error));
-          } else if (error.retriable) await transport.backOff(attempt, error, signal);
+          // The application may have granted more since it issued the token.
+          if (error.code === 'UNAUTHORIZED' && mayRenew && (await tokens.renew(mark))) mayRenew = false;
+          else if (error.retriable) await this.backOff(attempt, error, signal);
           else throw error;
           if (clock.monotonicMs() >= untilMs) throw error;
         }

@@ -3,6 +3,7 @@ import { DomainError } from '@fleetmq/shared';
 import { assertEncrypted } from '../auth/encryption.ts';
 import type { TokenAuth } from '../auth/options.ts';
 import { Presence } from '../live/presence.ts';
+import { PresenceRun } from '../live/presence-run.ts';
 import type { PresenceOptions } from '../live/presence-types.ts';
 import type { LiveDeps, Runners } from '../live/runners.ts';
 import { View } from '../live/view.ts';
@@ -12,16 +13,15 @@ import { checkArgument } from '../options/call-bounds.ts';
 import { checkOptionsTersely, checkValue, is } from '../options/check-options.ts';
 import type { ConnectionState } from '../rpc/connection.ts';
 import { ambientPorts } from '../rpc/ports.ts';
+import { onEvent } from '../rpc/signals.ts';
 import type { Plain, Serde } from '../values/serde.ts';
+import { Watch } from '../watch/watch.ts';
 import { Calls } from './calls.ts';
-import { PresenceRun } from './presence-run.ts';
 import { PageProducer } from './producer.ts';
 import { PageQueue, type PageQueueOptions } from './queue.ts';
 import { Sender } from './sender.ts';
 import { Tokens } from './tokens.ts';
-import { onEvent, Transport } from './transport.ts';
-import { watchSource } from './view-source.ts';
-import { Watch } from './watch.ts';
+import { Transport } from './transport.ts';
 
 export interface PageOptions {
   /** The gateway, as an `http://` or `https://` URL such as `location.origin`. A path is put before the path of every call. */
@@ -68,8 +68,12 @@ export class Page implements AsyncDisposable {
     const calls = new Calls(transport, tokens, timeoutMs);
     const watch = new Watch(calls);
     const runners: Runners = {
-      view: (options, run) => new ViewRun(options, run, watchSource(calls, watch)),
-      presence: (target, own, run) => new PresenceRun(target, own, run, calls, watch),
+      view(options, run) {
+        if (options.key)
+          throw new DomainError('INVALID_REQUEST', "the page's client has only text keys: remove the option key");
+        return new ViewRun(options, run, watch);
+      },
+      presence: (target, own, run) => new PresenceRun(target, own, run, watch),
     };
     const own: LiveDeps['own'] = (close) => {
       transport.closing.signal.throwIfAborted();
@@ -116,9 +120,9 @@ export class Page implements AsyncDisposable {
 
   /** Calls the token function now, and uses the new token for all feeds and later calls. */
   async renewToken(): Promise<void> {
-    const { tokens } = this.#calls;
+    const tokens = this.#calls.denials;
     if (!tokens.canRenew) throw new DomainError('INVALID_REQUEST', 'renewToken() needs a client with a token function');
-    await tokens.renewSince(tokens.count);
+    await tokens.renewSince(tokens.mark());
     this.#watch.reopen();
   }
 

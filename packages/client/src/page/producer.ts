@@ -7,7 +7,8 @@ import { cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
-import { type Json, toBase64 } from './json.ts';
+import type { Wire } from '../watch/link.ts';
+import { toBase64 } from './json.ts';
 import type { PageReceipt, Sender } from './sender.ts';
 
 /** `timeoutMs` and `signal` end only your wait. The client keeps trying to write for up to 90 s. */
@@ -66,7 +67,7 @@ export function send(
   topic: string,
   value: Uint8Array | undefined,
   { key, headers, timeoutMs, signal }: PageSendOptions,
-  job?: Json<Message>,
+  job?: Wire<Message>,
 ): Promise<PageReceipt> {
   checkArgument('topic', topic, nameRule);
   if (signal?.aborted) throw cancelled(signal.reason);

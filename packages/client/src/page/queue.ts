@@ -1,15 +1,13 @@
 /** A page's side of a job queue: it adds and cancels jobs, and waits for their results or streams. */
-import type { JobStatus } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { assert, jobIfPendingHeader, longJobDelayMaxMs, pause } from '@fleetmq/shared';
 import { boundsRules, type CallBounds, checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkOptionsTersely, is, timerMsMax } from '../options/check-options.ts';
-import type { JobError } from '../queues/job-error.ts';
 import {
   eventsOf,
+  followJob,
   type JobStreamEvent,
   type JobUpdate,
   queryOf,
-  resultOf,
   type WatchedJob,
 } from '../queues/job-stream.ts';
 import type { ResultOptions } from '../queues/result-progress.ts';
@@ -18,11 +16,11 @@ import { ambientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import { defaultResultSerde, plainSerde, type Serde, stringSerde } from '../values/serde.ts';
+import type { Watch } from '../watch/watch.ts';
 import type { Calls } from './calls.ts';
-import { bytesOf, fromBase64, type Json, timeOf, toDurationText } from './json.ts';
+import { toDurationText } from './json.ts';
 import { codecRule, headersOf, type PageSendOptions, send, sendRules } from './producer.ts';
 import type { PageReceipt, Sender } from './sender.ts';
-import type { FeedBuilder, Update, Watch } from './watch.ts';
 
 export interface PageQueueOptions<Value, Result, Chunk> {
   /** The codec for jobs. By default, `add` takes strings or bytes. */
@@ -158,18 +156,8 @@ export class PageQueue<Value, Result, Chunk> {
 
   async *#updates(job: WatchedJob, chunks: boolean, signal: AbortSignal): AsyncGenerator<JobUpdate> {
     checkArgument('topic', this.name, nameRule);
-    const { watch } = this.#deps;
-    const query = queryOf(job);
-    const build: FeedBuilder = () => ({
-      topic: this.name,
-      job: { ...query, chunks, compact: chunks },
-    });
     await withDeadline(Promise.resolve(this.#added(job)), 'the job', ambientPorts.timers, { signal });
-    for await (const update of watch.follow(build, signal)) {
-      const { reset = false, outcome } = update;
-      const result = outcome && (() => resultOf(this.name, job, outcomeOf(outcome)));
-      yield { isReset: reset, chunks: chunksOf(update), result };
-    }
+    yield* followJob(this.#deps.watch, this.name, job, chunks, signal);
   }
 
   async #report(job: WatchedJob, onProgress: (progress: unknown) => unknown, signal: AbortSignal): Promise<void> {
@@ -185,14 +173,4 @@ export class PageQueue<Value, Result, Chunk> {
       await pause(ambientPorts.timers, progressMs, signal);
     }
   }
-}
-
-function chunksOf({ chunks }: Update): Uint8Array[] {
-  return chunks?.texts?.map((text) => bytesOf({ text })) ?? chunks?.data?.map(fromBase64) ?? [];
-}
-
-function outcomeOf(job: Json<JobStatus>): Parameters<typeof resultOf>[2] {
-  const { ref, state, hasResult, error = '', time } = job;
-  const name = String(state).replace('JOB_STATE_', '').toLowerCase() as JobError['state'];
-  return { ref, state: name, result: hasResult ? bytesOf(job) : undefined, error, addedAtMs: timeOf(time) };
 }

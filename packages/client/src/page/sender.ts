@@ -7,8 +7,8 @@ import { type Deferred, DomainError, deferred, randomId } from '@fleetmq/shared'
 import { isOutcomeUnknown, toDomainError, withOutcome } from '../rpc/errors.ts';
 import { jobNameOf, PendingCalls } from '../rpc/pending-calls.ts';
 import { ambientPorts } from '../rpc/ports.ts';
+import { timeOf, type Wire } from '../watch/link.ts';
 import type { Calls } from './calls.ts';
-import { type Json, timeOf } from './json.ts';
 
 /** Where a message or a job is stored. */
 export interface PageReceipt {
@@ -20,7 +20,7 @@ export interface PageReceipt {
 }
 
 interface Entry extends Deferred<PageReceipt> {
-  readonly message: Json<Message>;
+  readonly message: Wire<Message>;
   readonly size: number;
   /** On the wall clock, which keeps running while the device sleeps. */
   readonly untilMs: number;
@@ -52,7 +52,7 @@ export class Sender {
     this.#calls = calls;
   }
 
-  send(topic: string, message: Json<Message>): Promise<PageReceipt> {
+  send(topic: string, message: Wire<Message>): Promise<PageReceipt> {
     const { jobId } = message;
     const size = JSON.stringify(message).length;
     if (size > sizeMax) throw new DomainError('RECORD_TOO_LARGE', 'the message is larger than 3 MiB');
@@ -97,7 +97,7 @@ export class Sender {
     this.#queues.delete(topic);
   }
 
-  async #publish(topic: string, entries: readonly Entry[]): Promise<readonly Json<Receipt>[] | DomainError> {
+  async #publish(topic: string, entries: readonly Entry[]): Promise<readonly Wire<Receipt>[] | DomainError> {
     const { untilMs, after } = entries[0] as Entry;
     const request = {
       topic,
@@ -132,6 +132,6 @@ function nextRequestOf(queue: readonly Entry[]): Entry[] {
   return queue.slice(0, end < 0 ? queue.length : end);
 }
 
-function receiptOf(topic: string, { partition = 0, offset = '0', time }: Json<Receipt>): PageReceipt {
+function receiptOf(topic: string, { partition = 0, offset = '0', time }: Wire<Receipt>): PageReceipt {
   return { topic, partition, offset: Number(offset), timestampMs: timeOf(time) };
 }

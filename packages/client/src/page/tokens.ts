@@ -7,10 +7,10 @@ import { type DomainError, isDomainError, pause } from '@fleetmq/shared';
 import { FirstUser } from '../auth/first-user.ts';
 import type { TokenAuth, TokenProvider } from '../auth/options.ts';
 import { asRetriable, SecretFunctionError, toDomainError } from '../rpc/errors.ts';
-import { ambientPorts } from '../rpc/ports.ts';
+import { ambientPorts, type Denials } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
-import type { Json } from './json.ts';
+import type { Wire } from '../watch/link.ts';
 import type { Transport } from './transport.ts';
 
 export interface Token {
@@ -24,11 +24,11 @@ export const whoAmI = 'rustmq.client.AuthService/WhoAmI';
 /** The token function is called at most this often, however many calls are denied. */
 const gapMs = 500;
 
-export class Tokens {
+export class Tokens implements Denials {
   /** Whether the token may take keys from a table of members. Only WhoAmI can rule that out. */
   mayHaveMemberships: boolean;
   /** How many renewals have started. */
-  count = 0;
+  #count = 0;
   readonly #provider: TokenProvider | undefined;
   readonly #user: FirstUser;
   readonly #transport: Transport;
@@ -36,7 +36,7 @@ export class Tokens {
   #token: Token | undefined;
   #hadToken = false;
   #renewal: Promise<Token> | undefined;
-  #renewedAtMs = Number.NEGATIVE_INFINITY;
+  #renewedAtMs = -Infinity;
 
   constructor(auth: TokenAuth | undefined, transport: Transport, timeoutMs: number) {
     this.mayHaveMemberships = auth !== undefined;
@@ -44,7 +44,7 @@ export class Tokens {
     this.#transport = transport;
     this.#timeoutMs = timeoutMs;
     if (typeof auth?.token === 'function') this.#provider = auth.token;
-    else this.#token = { value: auth?.token, freshUntilMs: Number.POSITIVE_INFINITY };
+    else this.#token = { value: auth?.token, freshUntilMs: Infinity };
   }
 
   get canRenew(): boolean {
@@ -64,10 +64,24 @@ export class Tokens {
     return token;
   }
 
-  /** Waits for a token that was requested after `count` was read. */
-  async renewSince(count: number): Promise<void> {
+  mark(): number {
+    return this.#count;
+  }
+
+  async renew(mark: number): Promise<boolean> {
+    return (
+      this.canRenew &&
+      (await this.renewSince(mark).then(
+        () => true,
+        () => false,
+      ))
+    );
+  }
+
+  /** Waits for a token that was requested after `mark`. */
+  async renewSince(mark: number): Promise<void> {
     await this.#renewal?.catch(() => undefined);
-    if (this.count === count || this.#renewal !== undefined) await this.#renew();
+    if (this.#count === mark || this.#renewal !== undefined) await this.#renew();
   }
 
   /** Takes what a call with this token threw, and returns the error for its caller. */
@@ -98,11 +112,11 @@ export class Tokens {
     if (waitMs > 0) await pause(timers, waitMs, signal);
     signal.throwIfAborted();
     this.#renewedAtMs = clock.monotonicMs();
-    this.count++;
+    this.#count++;
     const hadToken = this.#hadToken;
     const value = await this.#provide(signal, hadToken);
     const identity = await this.#transport
-      .unary<Json<WhoAmIResponse>>({ method: whoAmI, body: {}, token: value, signal })
+      .unary<Wire<WhoAmIResponse>>({ method: whoAmI, body: {}, token: value, signal })
       .catch((error: DomainError) => Promise.reject(hadToken ? asRetriable(error) : error));
     const { scope = [], expiresIn = 'Infinity' } = identity;
     // If the user has changed, the next call reports it instead of using the old token.
@@ -112,7 +126,7 @@ export class Tokens {
     this.mayHaveMemberships = scope.some(({ keysFrom }) => keysFrom);
     this.#token = {
       value,
-      freshUntilMs: ambientPorts.clock.wallMs() + (Number.parseFloat(expiresIn) * 1000 * 2) / 3,
+      freshUntilMs: ambientPorts.clock.wallMs() + (Number.parseFloat(expiresIn as string) * 1000 * 2) / 3,
     };
     return this.#token;
   }

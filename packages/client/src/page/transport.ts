@@ -2,11 +2,10 @@
  * Makes single calls in Connect's JSON protocol (https://connectrpc.com/docs/protocol), and derives the connection state from them.
  * Whatever is not the gateway's own response, such as a proxy's error page, counts as an outage.
  */
-import { backoffMs, DomainError, pause, whenAborted } from '@fleetmq/shared';
+import { DomainError, whenAborted } from '@fleetmq/shared';
 import type { ConnectionState } from '../rpc/connection.ts';
 import { cancelled } from '../rpc/errors.ts';
-import { ambientPorts } from '../rpc/ports.ts';
-import { withSignal } from '../rpc/signals.ts';
+import { onEvent, withSignal } from '../rpc/signals.ts';
 import { errorOf } from './wire-errors.ts';
 
 export interface Request {
@@ -19,7 +18,6 @@ export interface Request {
 
 const headBytes = 5;
 const endFlag = 2;
-const backoff = { baseMs: 200, maxMs: 5_000 };
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -77,12 +75,6 @@ export class Transport {
     }
   }
 
-  /** Waits before retry number `attempt`, or until the device is online again. */
-  backOff(attempt: number, error: DomainError, signal: AbortSignal): Promise<void> {
-    const delayMs = Math.max(backoffMs(attempt, backoff, ambientPorts.random), error.retryAfterMs ?? 0);
-    return pause(ambientPorts.timers, delayMs, signal, (wake) => onEvent('online', wake));
-  }
-
   /** Following a link fails a page's calls too, so only a second failure changes the state. */
   noteFailure(): void {
     if (this.#hasJustFailed && this.state === 'connected') this.setState('reconnecting');
@@ -128,12 +120,6 @@ export class Transport {
     const text = `no response from a gateway at ${this.url} (${thrown}): check the URL, its certificate and cors.origins`;
     return new DomainError('NOT_AVAILABLE', text, { cause: thrown, outcomeUnknown: true });
   }
-}
-
-/** Listens to an event of the window. Returns the function that removes the listener. The signal removes it too. */
-export function onEvent(type: string, listener: () => void, signal?: AbortSignal): () => void {
-  globalThis.addEventListener?.(type, listener, { ...(signal && { signal }) });
-  return () => globalThis.removeEventListener?.(type, listener);
 }
 
 /** A call from before an `online` event is probably dead, which could take a minute to show. */

@@ -191,7 +191,7 @@ export class RequestDispatcher {
   ): void {
     const { onFailed, onWritten, ports } = this.#options;
     if (result.errorCode === 0) {
-      if (wasDenied(part)) ports.denials?.noteAllowed();
+      if (wasDenied(part)) ports.denials?.noteAllowed?.();
       onWritten(part, { baseOffset: Number(result.offset), timestampMs: Number(result.logAppendTimeMs) });
       return;
     }

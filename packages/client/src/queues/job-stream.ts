@@ -1,20 +1,15 @@
-/** Turns the updates of a job's feed into the events of `queue.stream`, for both clients. */
+/** Follows a job's feed of Watch, and turns its updates into the events of `queue.stream`, for both clients. */
+import type { JobStatus } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { checkArgument, nameRule } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { type Serde, stringSerde } from '../values/serde.ts';
+import { bytesOf, timeOf, toBytes, type Wire } from '../watch/link.ts';
+import type { Feeds } from '../watch/watch.ts';
 import { JobError, jobErrorOf } from './job-error.ts';
 
 /** A job's receipt or its `jobId`. */
 export type WatchedJob =
   string | { readonly partition: number; readonly offset: number; readonly timestampMs?: number };
-
-interface Outcome {
-  readonly ref: string | undefined;
-  readonly state: JobError['state'];
-  readonly result: Uint8Array | undefined;
-  readonly error: string;
-  readonly addedAtMs: number;
-}
 
 /**
  * What `queue.stream` yields.
@@ -35,6 +30,23 @@ export interface JobUpdate {
   readonly chunks: readonly Uint8Array[];
   /** Present in the last update. It returns the encoded result, or throws JobError. */
   readonly result?: (() => Uint8Array) | undefined;
+}
+
+export async function* followJob(
+  feeds: Feeds,
+  queue: string,
+  job: WatchedJob,
+  hasChunks: boolean,
+  signal: AbortSignal,
+): AsyncGenerator<JobUpdate> {
+  const feed = { topic: queue, job: { ...queryOf(job), chunks: hasChunks, compact: hasChunks } };
+  for await (const { reset = false, chunks: { texts = [], data = [] } = {}, outcome } of feeds.follow(
+    () => feed,
+    signal,
+  )) {
+    const chunks = [...texts.map((text) => bytesOf({ text })), ...data.map(toBytes)];
+    yield { isReset: reset, chunks, result: outcome && (() => resultOf(queue, job, outcome)) };
+  }
 }
 
 export async function* eventsOf<Chunk, Result>(
@@ -74,16 +86,14 @@ export function queryOf(job: WatchedJob): { readonly ref: string; readonly jobId
 }
 
 /** Throws JobError if the job has no result. */
-export function resultOf(
-  queue: string,
-  job: WatchedJob,
-  { ref, state, result, error, addedAtMs }: Outcome,
-): Uint8Array {
+function resultOf(queue: string, job: WatchedJob, status: Wire<JobStatus>): Uint8Array {
+  const { ref, state, hasResult, error = '', time } = status;
   const asked = queryOf(job);
   // A consumed record also has a `timestampMs`, but that is its producer's.
   const receiptMs = typeof job === 'string' || 'value' in job ? 0 : job.timestampMs;
-  if (ref === asked.ref && receiptMs && addedAtMs > receiptMs)
+  if (ref === asked.ref && receiptMs && timeOf(time) > receiptMs)
     throw new JobError('unknown', `queue ${queue} was recreated or restored without this job`);
-  if (result !== undefined) return result;
-  throw jobErrorOf(`job ${asked.ref || asked.jobId} of queue ${queue}`, state, error);
+  if (hasResult) return bytesOf(status);
+  const name = String(state).replace('JOB_STATE_', '').toLowerCase();
+  throw jobErrorOf(`job ${asked.ref || asked.jobId} of queue ${queue}`, name as JobError['state'], error);
 }

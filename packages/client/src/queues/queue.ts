@@ -289,11 +289,16 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     job: WatchedJob,
     options: Pick<CallBounds, 'signal'> = {},
   ): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
-    const { signal } = checkOptions('stream()', options, { signal: is.signal }, { code: 'INVALID_REQUEST' });
+    const { signal = new AbortController().signal } = checkOptions(
+      'stream()',
+      options,
+      { signal: is.signal },
+      { code: 'INVALID_REQUEST' },
+    );
     const after = this.#deps.order.changesOf(this.name, job);
-    const { eventsOf, watchJob } = await this.#deps.parts.load(queuePart, { signal });
+    const { eventsOf, feedsOf, followJob } = await this.#deps.parts.load(queuePart, { signal });
     if (after !== undefined) await withDeadline(after, 'the job', this.#deps.ports.timers, { signal });
-    yield* eventsOf(watchJob(this.#deps, this.name, job, signal), this.#serdes);
+    yield* eventsOf(followJob(feedsOf(this.#deps), this.name, job, true, signal), this.#serdes);
   }
 
   /**

@@ -41,7 +41,7 @@ export interface Denials {
   /** Resolves with whether there is a token that was requested after `mark`, so that one retry is worthwhile. */
   renew(mark: number, bounds: CallBounds): Promise<boolean>;
   /** Reports that such a retry was allowed. */
-  noteAllowed(): void;
+  noteAllowed?(): void;
 }
 
 export const ambientPorts: Omit<ClientPorts, 'tracing'> = {

@@ -30,6 +30,7 @@ const requestBytesMax = 512 * 1024;
 /** A reader with more unread bytes than this must take half of them within `catchUpMs`. */
 const unreadBytesMax = 2 * 1024 * 1024;
 const catchUpMs = 100;
+const keepAliveMs = 250;
 
 export class SharedStream {
   readonly #deps: SharedStreamDeps;
@@ -39,6 +40,7 @@ export class SharedStream {
   #request: AbortController | undefined;
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
+  #keepAliveAtMs = 0;
 
   constructor(deps: SharedStreamDeps) {
     this.#deps = deps;
@@ -82,7 +84,7 @@ export class SharedStream {
     const { clock, timers } = this.#deps.ports;
     const nowMs = clock.monotonicMs();
     for (const action of this.#state.step(event, nowMs)) this.#perform(action);
-    const { dueMs } = this.#state;
+    const dueMs = Math.min(this.#state.dueMs, this.#keepAlive(event.kind === 'bytes', nowMs));
     // Every message moves the deadline for silence, which is not worth a new timer.
     if (event.kind !== 'timer' && dueMs >= this.#timerAtMs && dueMs < Infinity) return;
     this.#timer?.cancel();
@@ -90,12 +92,24 @@ export class SharedStream {
     if (dueMs < Infinity) this.#timer = timers.after(Math.ceil(dueMs - nowMs), () => this.#step({ kind: 'timer' }));
   }
 
+  /** Keeps the feeds' watchdogs from firing, and returns when to do so again. A poll is silent by design, and so is an unsent feed. */
+  #keepAlive(hasHeard: boolean, nowMs: number): number {
+    const { phase, path, feeds, sent } = this.#state;
+    if (feeds.size === 0 || phase === 'idle' || phase === 'refused') return Infinity;
+    if (nowMs < this.#keepAliveAtMs) return this.#keepAliveAtMs;
+    const excused = [...feeds].filter((feed) => hasHeard || path === 'polling' || !sent.has(feed));
+    if (excused.length === 0) return Infinity;
+    this.#keepAliveAtMs = nowMs + keepAliveMs;
+    for (const feed of excused) feed.wanted.call.onData?.();
+    return this.#keepAliveAtMs;
+  }
+
   #perform(action: StreamAction<Feed>): void {
     if (action.kind === 'open') void this.#read(action.feeds, action.form);
-    else if (action.kind === 'cancel') this.#request?.abort();
-    else if (action.kind === 'end') for (const feed of action.feeds) feed.end(action.error);
-    else if (action.kind === 'restart') for (const feed of action.feeds) feed.restart();
-    else if (action.kind === 'keep-alive') for (const feed of action.feeds) feed.wanted.call.onData?.();
+    else if (action.kind === 'end') {
+      this.#request?.abort();
+      for (const feed of action.feeds) feed.end(action.error);
+    } else if (action.kind === 'restart') for (const feed of action.feeds) feed.restart();
     else void probePath(this.#deps, this.#state.path, this.#token).then((path) => this.#step({ kind: 'probed', path }));
   }
 

@@ -1,4 +1,4 @@
-/** Creates and combines AbortSignals. */
+/** Creates and combines AbortSignals, and ties listeners to them. */
 import { whenAborted } from '@fleetmq/shared';
 
 /**
@@ -54,4 +54,10 @@ export async function withSignal<Result>(
     for (const unlink of unlinks) unlink?.();
     controller.abort('finished');
   }
+}
+
+/** Listens to an event of the window. Returns the function that removes the listener. The signal removes it too. */
+export function onEvent(type: string, listener: () => void, signal?: AbortSignal): () => void {
+  globalThis.addEventListener?.(type, listener, { ...(signal && { signal }) });
+  return () => globalThis.removeEventListener?.(type, listener);
 }

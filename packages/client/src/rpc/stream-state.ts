@@ -1,14 +1,16 @@
 /**
- * The state machine of a shared stream. `step` takes an event and returns the actions that `shared-stream.ts` performs. The
- * transcripts in `testdata/` show it at work. All times are monotonic.
+ * The state machine of a shared stream. `step` takes an event and returns the actions that `shared-stream.ts` or
+ * `watch/watch.ts` performs. The transcripts in `testdata/` show it at work. All times are monotonic.
  *
  *     idle -> opening -> open <-> receiving     (each returns to idle when its request ends)
  *                \-> refused
  *
- * `fetch` cannot send on an open stream, so a change of the feeds replaces the request. A feed that has had a response then ends
- * as if the server had ended it, and its consumer subscribes again at its own offsets. Any other is sent again as it is.
+ * `fetch` cannot send on an open stream. A Watch can take a change of its feeds in a separate call, which is an update. Otherwise, or
+ * if that fails, the change replaces the request. A feed that has had a response then ends as if the server had ended it, and its reader
+ * joins again at its own position. Any other is sent again as it is.
  *
- * Invariants: at most one request and one probe are in flight, and no feed is sent again after a response, which would repeat records.
+ * Invariants: at most one request, one update and one probe are in flight, and no feed is sent again after a response, which would
+ * repeat records.
  */
 import { assert, DomainError } from '@fleetmq/shared';
 
@@ -25,40 +27,42 @@ export const pollMs: Partial<Record<Form, number>> = { 'long-poll': 25_000, 'sho
 interface Member {
   readonly hasResponded: boolean;
   readonly isRetry: boolean;
-  readonly canBeAlone: boolean;
+  readonly canBeAlone?: boolean;
 }
 
 export interface Surroundings {
   /** Whether another stream would have to take turns with those of other tabs. */
   readonly isCrowded: () => boolean;
   /** Whether several lookups are pending. Most lead to a new feed. */
-  readonly isLoading: () => boolean;
+  readonly isLoading?: () => boolean;
 }
 
 /** A feed is `finished` by the gateway. `bytes` without a count means that the request is waiting for its turn. */
 export type StreamEvent<Feed> =
   | { readonly kind: 'joined' | 'left' | 'finished'; readonly feed: Feed }
   | { readonly kind: 'bytes'; readonly count: number | undefined }
-  | { readonly kind: 'message' | 'timer' }
+  | { readonly kind: 'message'; readonly takesUpdates?: boolean }
+  | { readonly kind: 'updated'; readonly hasFailed: boolean }
+  | { readonly kind: 'timer' }
   | { readonly kind: 'closed' | 'refused'; readonly error?: DomainError }
   | { readonly kind: 'probed'; readonly path: Path | undefined };
 
-/** `restart` makes the feeds' callers repeat their calls. `keep-alive` keeps their watchdogs from firing. */
+/** `end` cancels the request, and ends these feeds. `restart` makes the feeds' callers repeat their calls. */
 export type StreamAction<Feed> =
   | { readonly kind: 'open'; readonly feeds: Feed[]; readonly form: Form }
+  | { readonly kind: 'update'; readonly feeds: Feed[]; readonly removed: Feed[] }
   | { readonly kind: 'end'; readonly feeds: Feed[]; readonly error: DomainError | undefined }
-  | { readonly kind: 'restart' | 'keep-alive'; readonly feeds: Feed[] }
-  | { readonly kind: 'cancel' | 'probe' };
+  | { readonly kind: 'restart'; readonly feeds: Feed[] }
+  | { readonly kind: 'probe' };
 
 /** A change waits this long for others, and much longer while a page is loading, unless its feeds have doubled. */
-const gatherMs = { usual: 20, loading: 3000 };
+const gatherMs = { update: 1, usual: 20, loading: 3000 };
 /** The more feeds a request has, the more it costs to replace, and the longer it stays open. */
 const holdPerFeedMs = 2;
 /** Bytes that should come at once are late after this long. It is also how often a failing feed may interrupt the others. */
 const lateMs = 1000;
 /** The gateway sends a heartbeat every 20 s. */
 const silenceMaxMs = 35_000;
-const keepAliveMs = 250;
 /** No proxy's buffer is this small, so a smaller first piece proves that the path streams. */
 const smallBytes = 512;
 /** How long a probe's result holds. Devices move to other networks, and gateways are upgraded. */
@@ -72,10 +76,13 @@ export class StreamState<Feed extends Member> {
   probeAtMs = Infinity;
   /** The feeds that have not ended, oldest first. */
   readonly feeds = new Set<Feed>();
-  readonly #page: Surroundings;
   /** The feeds that the gateway is running. Some may have left. */
-  #sent = new Set<Feed>();
+  sent = new Set<Feed>();
+  readonly #page: Surroundings;
+  readonly #expectsUpdates: boolean;
   #form: Form = 'stream';
+  /** After an update has `failed`, it is unknown which feeds the gateway is running. */
+  #updates: 'none' | 'expected' | 'ready' | 'sending' | 'failed' = 'none';
   #refusal: DomainError | undefined;
   /** Whether the previous request got a response and did not fail. */
   #wasServed = true;
@@ -84,12 +91,13 @@ export class StreamState<Feed extends Member> {
   #changedAtMs = Infinity;
   #heldSinceMs = 0;
   #silentSinceMs = 0;
-  #keepAliveAtMs = 0;
   #trustedUntilMs = 0;
   #nowMs = 0;
   #actions: StreamAction<Feed>[] = [];
 
-  constructor(page: Surroundings) {
+  /** With `expectsUpdates`, the first message of a stream may say that it takes updates, so a change waits for that message. */
+  constructor(page: Surroundings, expectsUpdates = false) {
+    this.#expectsUpdates = expectsUpdates;
     this.#page = page;
   }
 
@@ -98,7 +106,7 @@ export class StreamState<Feed extends Member> {
     this.#actions = [];
     this.dueMs = Infinity;
     this.#apply(event);
-    if (this.feeds.size > 0) this.#advance(event);
+    if (this.feeds.size > 0) this.#advance();
     assert(this.path !== 'separate' || this.phase === 'idle', 'separate feeds share no request');
     return this.#actions;
   }
@@ -116,7 +124,7 @@ export class StreamState<Feed extends Member> {
         if (this.#running().length === 0) this.#close();
         break;
       case 'finished':
-        this.#sent.delete(event.feed);
+        this.sent.delete(event.feed);
         this.feeds.delete(event.feed);
         if (this.feeds.size === 0) this.#close();
         break;
@@ -124,8 +132,15 @@ export class StreamState<Feed extends Member> {
         this.#hear(event.count);
         break;
       case 'message':
-        assert(this.phase !== 'idle', 'a message needs a request');
+        // Only `fetch` reports bytes.
+        this.#hear(0);
         this.phase = 'open';
+        if (this.#updates === 'expected') this.#updates = event.takesUpdates ? 'ready' : 'none';
+        break;
+      case 'updated':
+        assert(this.#updates === 'sending', 'a result needs an update');
+        this.#updates = event.hasFailed ? 'failed' : 'ready';
+        if (event.hasFailed) this.#changedAtMs = 0;
         break;
       case 'closed': {
         // Only a long poll, at the end of its turn, has a reason to end without a response.
@@ -154,7 +169,7 @@ export class StreamState<Feed extends Member> {
   }
 
   /** Does whatever is due. */
-  #advance({ kind }: StreamEvent<Feed>): void {
+  #advance(): void {
     if (!this.#isProbing && this.#isDue(this.probeAtMs)) {
       this.#isProbing = true;
       this.probeAtMs = Infinity;
@@ -165,11 +180,13 @@ export class StreamState<Feed extends Member> {
       if (this.#form !== 'alone' && this.#isDue(this.#silentSinceMs + silenceMaxMs)) {
         const text = `the stream from the gateway was silent for ${silenceMaxMs} ms`;
         this.#close(new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true }));
+      } else if (this.#updates === 'ready') {
+        if (this.#isDue(this.#changedAtMs + gatherMs.update)) this.#update();
       } else if (this.#isDue(this.#reopenAtMs())) {
         this.#changedAtMs = Infinity;
-        if (this.#running().length < Math.max(this.#sent.size, this.feeds.size)) this.#close();
+        const isChanged = this.#running().length < Math.max(this.sent.size, this.feeds.size);
+        if (isChanged || this.#updates === 'failed') this.#close();
       }
-      this.#keepAlive(kind === 'bytes');
     }
     if (this.#needsRequest()) this.dueMs = this.#nowMs;
   }
@@ -179,28 +196,27 @@ export class StreamState<Feed extends Member> {
     this.#isChangeUrgent ||= !isRetry;
   }
 
+  #update(): void {
+    const feeds = [...this.feeds].filter((feed) => !this.sent.has(feed));
+    const removed = [...this.sent].filter((feed) => !this.feeds.has(feed));
+    this.#changedAtMs = Infinity;
+    if (feeds.length + removed.length === 0) return;
+    this.sent = new Set(this.feeds);
+    this.#updates = 'sending';
+    this.#actions.push({ kind: 'update', feeds, removed });
+  }
+
   #reopenAtMs(): number {
+    if (this.#updates === 'expected' || this.#updates === 'sending') return Infinity;
     const isUnanswered = this.phase === 'opening' && !this.#wasServed && this.#form !== 'alone';
     // On a slow link, constant changes could keep any response, or the rest of a message, from arriving.
     if (isUnanswered && this.#nowMs - this.#silentSinceMs > silenceMaxMs / 2) return Infinity;
-    const isLoading = this.#page.isLoading() && this.feeds.size < 2 * this.#sent.size;
+    const isLoading = this.#page.isLoading?.() && this.feeds.size < 2 * this.sent.size;
     return Math.max(
       this.#changedAtMs + (isLoading ? gatherMs.loading : gatherMs.usual),
-      this.#heldSinceMs + (this.#isChangeUrgent ? holdPerFeedMs * this.#sent.size : lateMs),
+      this.#heldSinceMs + (this.#isChangeUrgent ? holdPerFeedMs * this.sent.size : lateMs),
       this.phase === 'receiving' ? this.#silentSinceMs + lateMs : 0,
     );
-  }
-
-  /** A poll is silent by design, and so is a feed that has not been sent yet. */
-  #keepAlive(hasHeard: boolean): void {
-    const isPolling = this.path === 'polling';
-    const isRepeated = isPolling || this.#changedAtMs < Infinity;
-    if ((hasHeard || isRepeated) && this.#nowMs >= this.#keepAliveAtMs) {
-      const feeds = [...this.feeds].filter((feed) => hasHeard || isPolling || !this.#sent.has(feed));
-      this.#actions.push({ kind: 'keep-alive', feeds });
-      this.#keepAliveAtMs = this.#nowMs + keepAliveMs;
-    }
-    if (isRepeated) this.dueMs = Math.min(this.dueMs, this.#keepAliveAtMs);
   }
 
   #hear(count: number | undefined): void {
@@ -227,9 +243,10 @@ export class StreamState<Feed extends Member> {
       this.#form = feeds.length === 1 && feeds[0]?.canBeAlone && !this.#page.isCrowded() ? 'alone' : 'stream';
       this.probeAtMs = Math.min(this.probeAtMs, Math.max(this.#nowMs + lateMs, this.#trustedUntilMs));
     }
+    this.#updates = this.#expectsUpdates && this.#form === 'stream' ? 'expected' : 'none';
     this.phase = 'opening';
     this.#heldSinceMs = this.#nowMs;
-    this.#sent = new Set(feeds);
+    this.sent = new Set(feeds);
     this.#changedAtMs = Infinity;
     this.#isChangeUrgent = false;
     this.#actions.push({ kind: 'open', feeds, form: this.#form });
@@ -242,9 +259,9 @@ export class StreamState<Feed extends Member> {
     if (this.#wasServed || error || this.#form === 'alone') this.#silentSinceMs = this.#nowMs;
     const feeds = this.#running().filter((feed) => error || endsAll || feed.hasResponded);
     for (const feed of feeds) this.feeds.delete(feed);
-    this.#sent.clear();
+    this.sent.clear();
     this.phase = 'idle';
-    this.#actions.push({ kind: 'cancel' }, { kind: 'end', feeds, error });
+    this.#actions.push({ kind: 'end', feeds, error });
   }
 
   #take(path: Path): void {
@@ -262,7 +279,7 @@ export class StreamState<Feed extends Member> {
   }
 
   #running(): Feed[] {
-    return [...this.#sent].filter((feed) => this.feeds.has(feed));
+    return [...this.sent].filter((feed) => this.feeds.has(feed));
   }
 
   #needsRequest(): boolean {

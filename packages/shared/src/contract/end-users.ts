@@ -19,5 +19,8 @@ export function selectsKey({ keys, prefixes }: KeySelection, key: string): boole
   return keys.has(key) || prefixes.some((prefix) => key.startsWith(prefix));
 }
 
-/** The most calls on one stream of FeedService.OpenFeeds. */
+/** The most feeds that one OpenFeeds or Watch runs at a time. */
 export const feedsPerStreamMax = 1_000;
+
+/** The most characters of JSON in a tab's state in a room. */
+export const stateLengthMax = 1_000;

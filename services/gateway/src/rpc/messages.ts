@@ -20,14 +20,20 @@ import { feedCallOf } from '../shell/watch/feed-call.ts';
 import { cancelJob, getJob } from '../shell/watch/jobs.ts';
 import { readMessageHistory } from '../shell/watch/messages.ts';
 import { setPresence } from '../shell/watch/presence.ts';
-import { TabGuards } from '../shell/watch/tab-guards.ts';
-import { WatchCall } from '../shell/watch/watch.ts';
+import { Watches } from '../shell/watch/watch.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
 import { encodePulled, readPull } from '../wire/messages/pull.ts';
 import { readTokenRequest } from '../wire/messages/token.ts';
 import { encodeWorked, readWork } from '../wire/messages/work.ts';
-import { readCancelJob, readGetJob, readHistoryQuery, readSetPresence, readWatch } from '../wire/watch/requests.ts';
+import {
+  readCancelJob,
+  readGetJob,
+  readHistoryQuery,
+  readSetPresence,
+  readUpdateWatch,
+  readWatch,
+} from '../wire/watch/requests.ts';
 import { encodeCancelled, encodeJob, HistoryResponse } from '../wire/watch/responses.ts';
 
 /** The part of its deadline for which a GetJob may wait. It then looks the job up once more. */
@@ -38,7 +44,7 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
   const { ports, upstreams, latest, budgets, recentMessages, endUserWrites, memberships } = node;
   const reader = new MessageReader(node);
   const idleMembers = new IdleMembers(upstreams);
-  const tabGuards = new TabGuards(node);
+  const watches = new Watches(node, limits);
   const deps = { ...ports, upstreams, latest, reader, idleMembers, endUserWrites, memberships };
   const chunkOwners = new ChunkOwners(deps);
   const auth = node.logins.routes.typed as unknown as ServiceImpl<typeof AuthService>;
@@ -59,7 +65,6 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
           ? publishAs(deps, endUser, publication, context)
           : chunkOwners.publish(publication, context)
         ).catch(rethrowForStubs);
-        if (publication.isHeartbeat) tabGuards.renew(publication, context);
         upstreams.leaseOf(request)?.release();
         return encodeReceipts(receipts, endUser !== undefined);
       },
@@ -78,8 +83,11 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
         const call = new WorkCall(deps, params, context, () => idOf(context));
         return encodeWorked(await call.run().catch(rethrowForStubs), params.asText, ports.checksum);
       },
-      watch: (request: Uint8Array, context: RawContext) =>
-        new WatchCall(node, limits, readWatch(request), context).serve(),
+      watch: (request: Uint8Array, context: RawContext) => watches.serve(readWatch(request), context),
+      async updateWatch(request: Uint8Array, context: RawContext) {
+        watches.update(readUpdateWatch(request), context);
+        return [];
+      },
       async history(request: Uint8Array, context: RawContext) {
         const bytesMax = budgets.pageBytesFor(context, bounds);
         const query = readHistoryQuery(request);

@@ -24,6 +24,7 @@ const sharingMethods = new Set<GateCall['method']>([
   KeyService.method.subscribeKeys,
   FeedService.method.openFeeds,
   MessageService.method.watch,
+  MessageService.method.updateWatch,
   MessageService.method.getJob,
   ...MetadataService.methods,
 ]);

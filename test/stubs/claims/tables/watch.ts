@@ -1,5 +1,6 @@
-/** The claims of Watch, History, GetJob, CancelJob and SetPresence in fleetmq/v1/fleetmq.proto. */
+/** The claims of Watch, UpdateWatch, History, GetJob, CancelJob and SetPresence in fleetmq/v1/fleetmq.proto. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import {
   atGateway,
   duration,
@@ -34,6 +35,26 @@ async function entries(rpc, tabs) {
   return messages.map((message) => JSON.parse(message.text)).filter(({ ttlMs }) => ttlMs > 0);
 }
 
+/** Opens a Watch with one feed, and makes these updates. With `waits`, each waits for the end of the feeds that it has added. */
+async function updateWatch(rpc, updates, waits = false) {
+  const stream = rpc.Watch({ feeds: [feed], continueOnError: true }).on('error', () => undefined);
+  const [{ watchId }] = await once(stream, 'data');
+  let failedCount = 0;
+  stream.on('data', ({ updates }) => {
+    failedCount += updates.filter(({ error }) => error).length;
+  });
+  try {
+    let firstIndex = 1;
+    for (const fields of updates) {
+      await rpc.UpdateWatch({ watchId, firstIndex, ...fields });
+      firstIndex += fields.add?.length ?? 0;
+      while (waits && failedCount < firstIndex - 1) await once(stream, 'data');
+    }
+  } finally {
+    stream.cancel();
+  }
+}
+
 export const options = { topics: { log: { partitions: 1 }, presence: { partitions: 1 } } };
 
 export async function prepare(rpc, { fleet }) {
@@ -46,6 +67,7 @@ export async function prepare(rpc, { fleet }) {
 export const rows = [
   ...Object.entries({
     WatchRequest: (rpc, fields) => update(rpc, {}, fields),
+    UpdateWatchRequest: (rpc, fields) => updateWatch(rpc, [fields]),
     HistoryRequest: history,
     GetJobRequest: getJob,
     CancelJobRequest: (rpc, fields) => rpc.CancelJob({ queue: 'jobs', ref: '0:999', ...fields }),
@@ -76,6 +98,23 @@ export const rows = [
       fleet.clock.advance(40_000);
       return updates.length === 0 && ++heartbeats === 3;
     });
+  }),
+  atGateway(
+    'v1.UpdateWatchRequest.add',
+    '1,000 feeds at a time',
+    limits({ max: 1_000 }, (rpc, n) => updateWatch(rpc, [{ add: times(n - 1, () => feed) }])),
+  ),
+  atGateway(
+    'v1.UpdateWatchRequest.add',
+    '2,000 in its lifetime',
+    limits({ max: 2_000 }, (rpc, n) => {
+      const invalidFeeds = [700, 700, n - 1_401].map((count) => ({ add: times(count, () => ({})) }));
+      return updateWatch(rpc, invalidFeeds, true);
+    }),
+  ),
+  atGateway('v1.UpdateWatchRequest.add', 'must fit in limits.message-bytes', (rpc) => {
+    const large = { add: [{ topic: text(1_024 * kib) }] };
+    return assert.rejects(updateWatch(rpc, Array(64).fill(large)), /limits.message-bytes/);
   }),
   atGateway(
     'v1.Feed.keys',

@@ -1,5 +1,5 @@
 /** The calls that write, delete or query records, and those of transactions. */
-import { on } from 'node:events';
+import { on, once } from 'node:events';
 import { crc32 } from 'node:zlib';
 import { recordsWith } from '../../testing/stubs.ts';
 import { createTopic, offsetsOf, partitionOf, type Row, type Trial, valuesOf, writeOf } from '../testing/rows.ts';
@@ -207,6 +207,22 @@ export const rows: Row[] = [
     async prepare({ rpc }, name) {
       const { queryId, cleanUp } = await openQuery(rpc, name);
       return { request: { queryId }, state: () => rpc.UpdateQuery({ queryId }), cleanUp };
+    },
+  },
+  {
+    method: 'MessageService.UpdateWatch',
+    upstream: [],
+    async prepare({ rpc }, name) {
+      await createTopic(rpc, name);
+      const stream = rpc.Watch({ feeds: [{ topic: name, keys: ['k'] }], continueOnError: true });
+      const [{ watchId }] = await once(
+        stream.on('error', () => undefined),
+        'data',
+      );
+      const add = [{ topic: name, keys: ['added'] }];
+      // The refusal says how many feeds the Watch has had.
+      const state = () => rpc.UpdateWatch({ watchId, firstIndex: 9, add }).catch(({ message }) => message);
+      return { request: { watchId, firstIndex: 1, add }, state, cleanUp: () => stream.cancel() };
     },
   },
   {

@@ -33,8 +33,6 @@ export interface Publication {
   readonly messages: readonly NewMessage[];
   readonly idempotencyKey: string;
   readonly clientId: string;
-  /** Whether its message is a tab's own heartbeat of presence. */
-  readonly isHeartbeat?: boolean;
 }
 
 export interface PublishTarget extends Pick<TopicConfig, 'compacts' | 'isQueue' | 'maxMessageBytes'> {

@@ -1,13 +1,14 @@
 /**
  * A tab that a gateway keeps in a room for a page's Watch. It decides when the gateway writes for that tab, and what. The records
- * are the heartbeats that `Roster` reads, so a page that writes its own sees these tabs too. Times are the gateway's wall clock, except for
+ * are the heartbeats that `Roster` reads. Times are the gateway's wall clock, except for
  * the grace period, which is in running time.
  *
  * A page's change of state can arrive at any gateway, and has the time in microseconds as its sequence number. A seat only adds 1
  * to the latest number that it knows, so it never undoes a change that it has not seen yet.
  */
-import { assert, type Heartbeat, type RosterTab, stateLengthMax, visibleTtlMs } from '@fleetmq/shared';
+import { assert, stateLengthMax } from '@fleetmq/shared';
 import type { TabState } from './feeds.ts';
+import { type Heartbeat, type RosterTab, seatTtlMs } from './roster.ts';
 
 /** Covers a reload, and the gap between two streams or long polls. */
 export const graceMs = 5_000;
@@ -71,7 +72,7 @@ export class Seat {
     this.isUrgent = false;
     if (hasLeft) return { ...head, ttlMs: 0, ageMs: 0 };
     const lifetime = this.#stateUntilMs === undefined ? {} : { forMs: Math.round(this.#stateUntilMs - nowMs) };
-    return { ...head, ttlMs: visibleTtlMs, ageMs: Math.round(nowMs - this.#setAtMs), ...lifetime, state: this.#state };
+    return { ...head, ttlMs: seatTtlMs, ageMs: Math.round(nowMs - this.#setAtMs), ...lifetime, state: this.#state };
   }
 
   #adopt({ heartbeat, setAtMs, stateUntilMs }: RosterTab): void {
@@ -86,5 +87,5 @@ export class Seat {
 /** Returns the heartbeat for a change of state. */
 export function changeOf({ id, state, forMs }: TabState, nowMs: number): Heartbeat {
   const lifetime = forMs === undefined ? {} : { forMs };
-  return { tab: id, sequence: Math.round(nowMs * 1_000), ttlMs: visibleTtlMs, ageMs: 0, ...lifetime, state };
+  return { tab: id, sequence: Math.round(nowMs * 1_000), ttlMs: seatTtlMs, ageMs: 0, ...lifetime, state };
 }

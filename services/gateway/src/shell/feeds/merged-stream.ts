@@ -29,6 +29,8 @@ export interface Feeds {
   readonly maxWaitMs: number;
   /** Sends the responses of one feed. If it rejects, the stream fails. */
   run(index: number): Promise<void>;
+  /** Returns the first response, in place of an empty heartbeat. */
+  greet?(): RawMessage;
 }
 
 /** Undefined if a response was sent at once. Otherwise its sender must wait for the promise before it sends another. */
@@ -70,12 +72,14 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
   readonly #pending: Timer[] = [];
   /** The feeds that have not ended. */
   #open: number;
+  /** The feeds that it has had, and how many of them it has started. */
+  #count: number;
+  #startedCount = 0;
   /** Set only for a long poll. */
   #lingerMs: number | undefined;
   #hasNews = false;
   #hasStarted = false;
-  #hasStartedAll = false;
-  #isHeartbeatDue = true;
+  #isHeartbeatDue = false;
   #failure: unknown;
   /** Belongs to the response that the transport has taken last. */
   #onLeft: OnLeft | undefined;
@@ -89,11 +93,32 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
     this.#feeds = feeds;
     this.#push = context.values.get(pushKey);
     this.#open = feeds.count;
+    this.#count = feeds.count;
   }
 
   /** Aborts when the stream ends. Its feeds must then stop. */
   get signal(): AbortSignal {
     return this.#ending.signal;
+  }
+
+  /** The index of the next feed. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** How many more feeds can run. */
+  get capacity(): number {
+    return feedsPerStreamMax - this.#open;
+  }
+
+  /** Runs this many further feeds. */
+  add(count: number): void {
+    assert(this.#hasStarted && this.#lingerMs === undefined, 'only a running stream that is no long poll takes feeds');
+    assert(count <= this.capacity, 'each feed has a slot for its response');
+    const isStarting = this.#startedCount < this.#count;
+    this.#open += count;
+    this.#count += count;
+    if (!isStarting) void this.#startFeeds();
   }
 
   [Symbol.asyncIterator](): this {
@@ -103,7 +128,10 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
   async next(): Promise<IteratorResult<RawMessage>> {
     this.#releaseTaken(true);
     if (this.#feeds.count === 0) return await this.#nextWithoutFeeds();
-    if (!this.#hasStarted) this.#start();
+    if (!this.#hasStarted) {
+      this.#start();
+      if (!this.signal.aborted) return { value: this.#feeds.greet?.() ?? [] };
+    }
     while (!this.signal.aborted && this.#open > 0) {
       if (this.#isHeartbeatDue || isThrottled(this.#context)) {
         this.#isHeartbeatDue = false;
@@ -190,12 +218,12 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
     const onEnd = (): void => {
       if (--this.#open === 0) this.#wake();
     };
-    for (let index = 0; index < this.#feeds.count; index++) {
-      if (index > 0 && index % startsPerStep === 0) await nextSlice(this.#timers);
+    for (let step = 0; this.#startedCount < this.#count; step++) {
+      if (step > 0 && step % startsPerStep === 0) await nextSlice(this.#timers);
       if (this.signal.aborted) return;
-      this.#feeds.run(index).then(onEnd, (failure: unknown) => this.end(failure));
+      this.#feeds.run(this.#startedCount).then(onEnd, (failure: unknown) => this.end(failure));
+      this.#startedCount++;
     }
-    this.#hasStartedAll = true;
     if (this.#hasNews && this.#lingerMs !== undefined) this.endAfter(this.#lingerMs);
   }
 
@@ -254,7 +282,7 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
   #noteNews(): void {
     if (this.#hasNews) return;
     this.#hasNews = true;
-    if (this.#hasStartedAll && this.#lingerMs !== undefined) this.endAfter(this.#lingerMs);
+    if (this.#startedCount === this.#count && this.#lingerMs !== undefined) this.endAfter(this.#lingerMs);
   }
 }
 

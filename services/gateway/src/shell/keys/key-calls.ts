@@ -102,7 +102,11 @@ export async function admitKeyRead<Request extends KeyRead>(
   return new KeyCall({ ...request, partitions }, { topic, context, membership, deniedKeys, ...account });
 }
 
-export function accountOf(gate: ClientAccess['gate'], context: MessageContext, clientId: string): Account {
+export function accountOf(
+  gate: ClientAccess['gate'],
+  context: Pick<MessageContext, 'values'>,
+  clientId: string,
+): Account {
   const caller = callerOf(context);
   const client = quotaClientOf(context, clientId);
   return {
@@ -112,7 +116,7 @@ export function accountOf(gate: ClientAccess['gate'], context: MessageContext, c
   };
 }
 
-export function quotaClientOf(context: MessageContext, clientId: string): QuotaClient {
+export function quotaClientOf(context: Pick<MessageContext, 'values'>, clientId: string): QuotaClient {
   const caller = callerOf(context);
   return { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };
 }

@@ -13,7 +13,7 @@ export type SendUpdate = (update: Update) => Sending;
 
 export interface FeedCall {
   readonly node: GatewayNode;
-  /** Has the caller's rights. Its signal aborts when the stream ends. */
+  /** Has the caller's rights. Its signal aborts when the stream ends, or the feed is removed. */
   readonly context: MessageContext;
   readonly clientId: string;
   readonly asText: boolean;
@@ -24,10 +24,11 @@ export interface FeedCall {
   /** Creates a claim on the memory for the caller's responses. */
   newClaim(): Claim;
   /** Returns a copy for one feed, whose calls of `limited` take turns with those of the other feeds. See `FeedTurns`. */
-  forFeed(): FeedCall;
+  forFeed(signal: AbortSignal): FeedCall;
 }
 
-const callsAtOnce = 4;
+/** A backend's Watch carries the feeds of many users, which a few slow calls must not hold up. */
+const callsAtOnce = { scoped: 4, other: 32 };
 const timeoutMs = 15_000;
 /** A feed that waits for its quota notices a change of that quota within this time. */
 const quotaCheckMs = 1_000;
@@ -38,24 +39,26 @@ export function feedCallOf(
   outer: RawContext,
   { signal, clientId, asText }: Pick<FeedCall, 'clientId' | 'asText'> & { readonly signal: AbortSignal },
 ): FeedCall {
-  const context = { signal, draining: signal, deadlineMs: undefined, values: outer.values, header: outer.header };
-  const account = accountOf(node.gate, context, clientId);
-  const turns = new FeedTurns(Math.min(callsAtOnce, node.config.limits['calls-per-subject']));
+  const { values, header } = outer;
+  const account = accountOf(node.gate, outer, clientId);
+  const scopedCalls = Math.min(callsAtOnce.scoped, node.config.limits['calls-per-subject']);
+  const turns = new FeedTurns(account.isScoped ? scopedCalls : callsAtOnce.other);
   // A unary call has waited for its quota already.
   const isStream = streamsResponses(outer.method);
-  const admitted: FeedCall['limited'] = async (work) => {
-    if (isStream) await awaitQuota(node, () => account.charge(0), signal);
-    signal.throwIfAborted();
-    using _admitted = limits.admitBrokerCall(outer);
-    return await work(within(context, timeoutMs));
-  };
   const newClaim = (): Claim => node.budgets.claimFor(outer);
-  const forFeed = (): FeedCall => {
+  const forFeed = (signal: AbortSignal): FeedCall => {
+    const context = { signal, draining: signal, deadlineMs: undefined, values, header };
     const inTurn = turns.addFeed();
-    const limited: FeedCall['limited'] = (work) => inTurn(() => admitted(work));
+    const limited: FeedCall['limited'] = (work) =>
+      inTurn(async () => {
+        if (isStream) await awaitQuota(node, () => account.charge(0), signal);
+        signal.throwIfAborted();
+        using _admitted = limits.admitBrokerCall(outer);
+        return await work(within(context, timeoutMs));
+      });
     return { node, context, clientId, asText, account, limited, newClaim, forFeed };
   };
-  return forFeed();
+  return forFeed(signal);
 }
 
 /** Resolves once `debtMs` returns 0, or the signal has aborted. */

@@ -41,11 +41,11 @@ export class FeedSender implements Disposable {
   }
 
   /** Resolves once `claim` has reserved the memory of the update that was refused. */
-  waitForMemory(claim: Claim): Promise<void> {
+  waitForMemory(claim: Claim, signal: AbortSignal): Promise<void> {
     const bytes = this.#refusedBytes;
     this.#refusedBytes = 0;
     this.#reserved = claim;
-    return claim.wait(bytes, this.#stream.signal);
+    return claim.wait(bytes, signal);
   }
 
   [Symbol.dispose](): void {

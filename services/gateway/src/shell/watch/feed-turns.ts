@@ -1,7 +1,7 @@
 /**
  * Decides in which order the feeds of one Watch call the brokers. A job's feed needs several calls before its first update, and
- * a page replaces its Watch whenever it adds a feed. If all feeds advanced together, a page that keeps adding feeds would lose
- * that work each time, and none would ever finish.
+ * a page that cannot use UpdateWatch, as behind a proxy that buffers, replaces its Watch to add a feed. If all feeds advanced
+ * together, a page that keeps adding feeds would lose that work each time, and none would ever finish.
  *
  * Invariant: the feeds in flight are served round-robin, and each round starts only one new feed. The latency of the first feeds
  * therefore does not depend on how many follow them.

@@ -32,12 +32,10 @@ export interface Following {
 export interface Step {
   readonly messages: PlacedMessage[];
   readonly erasures: PlacedErasure[];
-  readonly deniedKeys: readonly string[];
+  readonly deniedKeys: Uint8Array[];
   readonly warnings: string[];
   lag: number;
 }
-
-const decoder = new TextDecoder();
 
 /** Passes a first step to `take` at once, and one for each heartbeat. It waits while a promise that `take` has returned is pending. */
 export async function followKeys(
@@ -71,8 +69,7 @@ export async function followKeys(
 }
 
 function stepOf({ partitions, deniedKeys = [] }: KeyUpdate, offsets: number[], recent: RecentMessages): Step {
-  const denied = deniedKeys.map((key) => decoder.decode(fromLatin1(key)));
-  const step: Step = { messages: [], erasures: [], deniedKeys: denied, warnings: [], lag: 0 };
+  const step: Step = { messages: [], erasures: [], deniedKeys: deniedKeys.map(fromLatin1), warnings: [], lag: 0 };
   for (const update of partitions) {
     const { topic, partition } = update.log;
     if (!('failure' in update)) {

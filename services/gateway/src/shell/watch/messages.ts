@@ -8,7 +8,7 @@ import { fetchBounds } from '../../wire/fetch.ts';
 import { everyKey, type HistoryPage, type HistoryRequest, type KeyRead } from '../../wire/keys.ts';
 import { assertFrameFits, assertRecordFits } from '../../wire/oversized-result.ts';
 import { olderOf } from '../../wire/watch/cursors.ts';
-import { encodeDetails, erasureToProto } from '../../wire/watch/responses.ts';
+import { deniedKeysToProto, encodeDetails, erasureToProto } from '../../wire/watch/responses.ts';
 import { readWithin } from '../budgets.ts';
 import { findEnds } from '../follow/log-reads.ts';
 import { findLast, readHistory } from '../keys/history.ts';
@@ -119,5 +119,5 @@ function assertMessagesFit(node: GatewayNode, topic: string, messages: Step['mes
 
 function detailsOf({ erasures, deniedKeys, warnings }: Step): Uint8Array | undefined {
   if (erasures.length + deniedKeys.length + warnings.length === 0) return undefined;
-  return encodeDetails({ erasures: erasures.map(erasureToProto), deniedKeys: [...deniedKeys], warnings });
+  return encodeDetails({ erasures: erasures.map(erasureToProto), ...deniedKeysToProto(deniedKeys), warnings });
 }

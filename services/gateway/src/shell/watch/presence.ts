@@ -4,9 +4,10 @@
  */
 import type { TopicImage } from '@fleetmq/metadata';
 import { endUserOf, rightsOf } from '@fleetmq/security/gate';
-import { type Heartbeat, nextSlice, randomId, runningMs } from '@fleetmq/shared';
+import { nextSlice, randomId, runningMs } from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
 import type { RoomFeed, TabState } from '../../domain/watch/feeds.ts';
+import type { Heartbeat } from '../../domain/watch/roster.ts';
 import { changeOf, Seat } from '../../domain/watch/seat.ts';
 import type { PresenceChange } from '../../wire/watch/requests.ts';
 import { publishAs } from '../end-users/writes.ts';
@@ -14,7 +15,6 @@ import { admitKeyRead, quotaClientOf } from '../keys/key-calls.ts';
 import { type MessageContext, withSignal } from '../messages/calls.ts';
 import { publish } from '../messages/publish.ts';
 import type { GatewayNode } from '../node.ts';
-import type { Membership } from '../rooms/memberships.ts';
 import { awaitQuota, type FeedCall, type SendUpdate } from './feed-call.ts';
 import { type ChargedSeat, type Listing, type Room, seatKeyOf, selectionOfRoom } from './room.ts';
 import { chargedBytesOf, heartbeatMessage } from './rooms.ts';
@@ -66,18 +66,6 @@ export async function setPresence(node: GatewayNode, change: PresenceChange, con
   await write(node, { ...change, tab }, changeOf(tab, node.ports.clock.wallMs()), context);
 }
 
-/** Throws UNAUTHORIZED unless the caller may enter the room. Returns the membership that allows it, if it needs one. */
-export async function admitEntry(
-  { memberships }: GatewayNode,
-  context: Pick<MessageContext, 'values' | 'signal'>,
-  { topic, room }: Pick<RoomFeed, 'topic' | 'room'>,
-): Promise<Membership | undefined> {
-  const selection = selectionOfRoom(room);
-  const membership = await memberships.check(context, 'WRITE', topic, selection);
-  rightsOf(context).forKeys('WRITE', topic, selection, membership?.granted).require('WRITE', 'topic', topic);
-  return membership;
-}
-
 /** Calls `onLapse` when the caller has to be checked again. */
 async function admitRoom(
   { node, context, clientId }: FeedCall,
@@ -88,7 +76,8 @@ async function admitRoom(
   const selection = selectionOfRoom(feed.room);
   const { topic: name } = feed;
   if (feed.enter !== undefined) {
-    const writing = await admitEntry(node, context, feed);
+    const writing = await node.memberships.check(context, 'WRITE', name, selection);
+    rightsOf(context).forKeys('WRITE', name, selection, writing?.granted).require('WRITE', 'topic', name);
     if (writing !== undefined) held.defer(writing.watch(onLapse));
   }
   const { topic, membership } = await admitKeyRead(

@@ -12,16 +12,15 @@ import {
   DomainError,
   type KeySelection,
   type Logger,
-  Roster,
   runningMs,
   subjectHeader,
   type Timer,
   type Timers,
   toLatin1,
   topicReplaced,
-  ttlMaxMs,
   Waiters,
 } from '@fleetmq/shared';
+import { Roster, ttlMaxMs } from '../../domain/watch/roster.ts';
 import type { Seat } from '../../domain/watch/seat.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { type PlacedMessage, sizeOfAll } from '../../wire/watch/placed-message.ts';

@@ -7,15 +7,14 @@ import {
   type Conditions,
   chunksOf,
   DomainError,
-  type Heartbeat,
   partitionOfKey,
-  presenceHeartbeatMs,
   randomId,
   runningMs,
   SupervisedTask,
   subjectHeader,
 } from '@fleetmq/shared';
 import type { NewMessage } from '../../domain/messages/publish.ts';
+import { type Heartbeat, presenceHeartbeatMs } from '../../domain/watch/roster.ts';
 import { graceMs, type Seat } from '../../domain/watch/seat.ts';
 import type { Account } from '../keys/key-calls.ts';
 import { ownContext, within } from '../messages/calls.ts';

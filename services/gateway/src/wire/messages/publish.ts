@@ -52,7 +52,6 @@ const requestFields: FieldTable<Omit<Publication, 'messages'> & { messages: Wire
   },
   [PublishRequestField.idempotencyKey]: property('idempotencyKey', 'idempotency_key', text(200)),
   [PublishRequestField.clientId]: property('clientId', 'client_id', text(249)),
-  [PublishRequestField.presenceHeartbeat]: property('isHeartbeat', 'presence_heartbeat', readBool),
 };
 
 /** Throws INVALID_REQUEST. */

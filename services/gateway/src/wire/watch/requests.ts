@@ -1,4 +1,4 @@
-/** Reads the requests of Watch, History, GetJob, CancelJob and SetPresence. Every function throws INVALID_REQUEST. */
+/** Reads the requests of Watch, UpdateWatch, History, GetJob, CancelJob and SetPresence. Every function throws INVALID_REQUEST. */
 
 import type { Duration } from '@bufbuild/protobuf/wkt';
 import {
@@ -8,6 +8,7 @@ import {
   HistoryRequestSchema,
   SetPresenceRequestSchema,
   type Tab,
+  UpdateWatchRequestSchema,
   WatchRequestSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { durationFromProto } from '@fleetmq/metadata/wire';
@@ -25,11 +26,21 @@ export interface ReadOptions {
   readonly asText: boolean;
 }
 
-export interface WatchParams extends ReadOptions {
+interface FeedList {
   /** Each checks one feed, so that an invalid one can fail alone. */
   readonly feeds: readonly (() => WatchedFeed)[];
+  readonly requestBytes: number;
+}
+
+export interface WatchParams extends FeedList, ReadOptions {
   readonly continuesOnError: boolean;
   readonly maxWaitMs: number;
+}
+
+export interface WatchChange extends FeedList {
+  readonly watchId: string;
+  readonly firstIndex: number;
+  readonly removed: readonly number[];
 }
 
 export interface PresenceChange {
@@ -48,11 +59,20 @@ export function readWatch(bytes: Uint8Array): WatchParams {
   if (feeds.length === 0 && maxWaitMs === 0) throw invalid('feeds is empty');
   return {
     feeds: feeds.map((feed, index) => () => atFeed(index, () => readFeed(feed))),
+    requestBytes: bytes.length,
     continuesOnError: continueOnError,
     maxWaitMs,
     asText,
     clientId: readClientId(clientId),
   };
+}
+
+export function readUpdateWatch(bytes: Uint8Array): WatchChange {
+  checkFeedCount(bytes, UpdateWatchRequestSchema.field.add.number, 'feeds');
+  const { watchId, add, firstIndex, remove, clientId } = decodeRequest(UpdateWatchRequestSchema, bytes);
+  readClientId(clientId);
+  const feeds = add.map((feed, index) => () => atFeed(firstIndex + index, () => readFeed(feed)));
+  return { watchId, feeds, firstIndex, removed: remove, requestBytes: bytes.length };
 }
 
 export function readHistoryQuery(bytes: Uint8Array): HistoryRequest & ReadOptions {
@@ -117,10 +137,14 @@ function readFeed(feed: Feed): WatchedFeed {
   return { kind: 'messages', topic, selection, from: cursor === '' ? undefined : readPosition(cursor), last };
 }
 
-function selectionOf({ keys, keyPrefixes }: Pick<Feed, 'keys' | 'keyPrefixes'>): KeySelection | undefined {
-  if (keys.length + keyPrefixes.length === 0) return undefined;
+function selectionOf({
+  keys,
+  rawKeys,
+  keyPrefixes,
+}: Pick<Feed, 'keys' | 'rawKeys' | 'keyPrefixes'>): KeySelection | undefined {
+  if (keys.length + rawKeys.length + keyPrefixes.length === 0) return undefined;
   const encode = (text: string): Uint8Array => utf8.encode(text);
-  return readSelection({ keys: keys.map(encode), prefixes: keyPrefixes.map(encode) });
+  return readSelection({ keys: keys.map(encode).concat(rawKeys), prefixes: keyPrefixes.map(encode) });
 }
 
 function readRoom(name: string): string {

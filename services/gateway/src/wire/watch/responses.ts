@@ -9,6 +9,7 @@ import {
   GetJobResponseSchema,
   JobState,
   type JobStatusSchema,
+  WatchResponseSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type Erasure, erasureOf, viewRecords } from '@fleetmq/record';
 import { assert, boundText, type DomainError, encodeHistoryCursor, SharedResponse, WireWriter } from '@fleetmq/shared';
@@ -51,8 +52,18 @@ export function encodeDetails(details: Details): Uint8Array {
   return toBinary(FeedUpdateSchema, create(FeedUpdateSchema, details as MessageInitShape<typeof FeedUpdateSchema>));
 }
 
+export function encodeWatchId(watchId: string): Uint8Array {
+  return toBinary(WatchResponseSchema, create(WatchResponseSchema, { watchId }));
+}
+
 export function erasureToProto({ key, partition, fromOffset, toOffset }: PlacedErasure) {
-  return { key: decoder.decode(key), partition, fromOffset: BigInt(fromOffset), toOffset: BigInt(toOffset) };
+  const range = { partition, fromOffset: BigInt(fromOffset), toOffset: BigInt(toOffset) };
+  return { key: decoder.decode(key), ...range, ...(!isText(key) && { rawKey: key }) };
+}
+
+export function deniedKeysToProto(keys: Uint8Array[]): Details {
+  const deniedKeys = keys.map((key) => decoder.decode(key));
+  return keys.every(isText) ? { deniedKeys } : { deniedKeys, rawDeniedKeys: { keys } };
 }
 
 export function failureOf({ code, message, retriable }: DomainError, cursor: string): Update {

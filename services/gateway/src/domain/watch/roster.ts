@@ -2,6 +2,7 @@
  * Decides who is present from the tabs' heartbeats. All its times are the servers', and a heartbeat has only durations, so no device's
  * clock matters. A heartbeat can affect only its own subject, however it was made. Pure.
  */
+import { stateLengthMax } from '@fleetmq/shared';
 
 /** The JSON in a record. Its durations count from the record's append. */
 export interface Heartbeat {
@@ -18,7 +19,7 @@ export interface Heartbeat {
   readonly gateway?: string;
 }
 
-export interface StoredHeartbeat {
+interface StoredHeartbeat {
   readonly subject: string;
   readonly text: string;
   readonly partition: number;
@@ -26,7 +27,7 @@ export interface StoredHeartbeat {
   readonly timeMs: number;
 }
 
-export interface RosterMember<State> {
+interface RosterMember<State> {
   readonly subject: string;
   readonly state: State | undefined;
 }
@@ -39,11 +40,10 @@ export interface RosterTab extends Omit<StoredHeartbeat, 'text'> {
   readonly stateUntilMs: number;
 }
 
-/** A browser runs a hidden tab's timers once a minute, so this allows for one missed heartbeat there. */
+/** The longest that any heartbeat counts. The hidden tabs of a 0.9.0 client, which write their own, need this much. */
 export const ttlMaxMs = 150_000;
-export const visibleTtlMs = 50_000;
+export const seatTtlMs = 50_000;
 export const presenceHeartbeatMs = 20_000;
-export const stateLengthMax = 1_000;
 const tabsMax = 32;
 
 export class Roster<State> {
@@ -105,7 +105,7 @@ export class Roster<State> {
 }
 
 /** Returns undefined if the text is not a heartbeat. */
-export function parseHeartbeat(text: string): Heartbeat | undefined {
+function parseHeartbeat(text: string): Heartbeat | undefined {
   if (text.length > 2 * stateLengthMax) return undefined;
   try {
     const heartbeat: Heartbeat = JSON.parse(text);
