@@ -21,10 +21,10 @@ const members = await backend.table('members', { value: codec.json() });
 async function pageOf(
   subject,
   room,
-  { operation = 'ALL', onCall = () => undefined, isFull = false, renews = false } = {},
+  { operation = 'ALL', onCall = () => undefined, isFull = false, renews = false, keys = { keysFrom: 'members' } } = {},
 ) {
   await members.set(`${subject}/${room}`, {});
-  const scope = [{ operation, resourceType: 'key', resourceName: 'presence', keysFrom: 'members' }];
+  const scope = [{ operation, resourceType: 'key', resourceName: 'presence', ...keys }];
   const create = async () => (await backend.createToken({ subject, scope })).token;
   const first = await create();
   const auth = { token: renews ? create : () => first };
@@ -99,7 +99,9 @@ test("a pause of the gateway does not count toward a tab's presence", async () =
 test('one write renews all tabs of a gateway with their latest states, and sends their watchers nothing', async () => {
   const calls = [];
   const onCall = (url) => calls.push(url);
-  const pages = await Promise.all(['a', 'b', 'c'].map((subject) => pageOf(subject, 'idle', { onCall })));
+  // Each jump of the clock would make a membership stale.
+  const options = { onCall, keys: { key: 'idle' } };
+  const pages = await Promise.all(['a', 'b', 'c'].map((subject) => pageOf(subject, 'idle', options)));
   const [{ presence }] = pages;
   for (const page of pages) page.presence.set('first');
   await lists(presence, ['a first', 'b first', 'c first']);

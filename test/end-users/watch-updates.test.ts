@@ -92,7 +92,7 @@ test('only the token of a Watch can change it, and its revocation ends the added
   await say('bob/0', 'hello');
   await stream.sees('0 hello');
   await backend.revokeTokens({ subject: 'bob' });
-  assert.match(await stream.ended, /unauthenticated/);
+  assert.match(await stream.ended, /no longer valid/);
 });
 
 test('a tab leaves its room when its feed is removed', async () => {
