@@ -28,6 +28,7 @@ export const extendedTests: readonly string[] = [
   'test/tracing/traces',
   // Permissions.
   'test/{end-users,messages}/access',
+  'test/end-users/watch-updates',
   'test/messages/work-access',
   'test/{kafka,queues}/security',
   'test/query/query-access',

@@ -25,7 +25,7 @@ test('the small client is one file of at most 20,480 bytes gzipped', (t) => {
 test('it has no protobuf runtime, and no generated messages', () => {
   const inputs = Object.entries(metafile.outputs['stdin.js'].inputs);
   const included = inputs.filter(([, { bytesInOutput }]) => bytesInOutput > 0).map(([path]) => path);
-  assert.ok(included.some((path) => path.endsWith('page/watch.ts')));
+  assert.ok(included.some((path) => path.endsWith('watch/watch.ts')));
   assert.deepEqual(
     included.filter((path) => /protobuf|@connectrpc|_pb\./.test(path)),
     [],
