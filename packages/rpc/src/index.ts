@@ -26,6 +26,7 @@ export {
   type RawCallOptions,
 } from './lane/client.ts';
 export {
+  buffersOf,
   discardMessage,
   messageLength,
   piecesOf,

@@ -21,13 +21,11 @@ import type { CallEnvironment } from '../call/environment.ts';
 import type { OnLeft } from '../call/push.ts';
 import type { RawContext } from '../call/routes.ts';
 import {
-  buffersOf,
   discardMessage,
   joinPieces,
   messageLength,
   piecesOf,
   type RawMessage,
-  sizeOf,
   slicesOf,
   writePieces,
 } from '../lane/frames.ts';
@@ -223,18 +221,20 @@ export class ResponseWriter {
 }
 
 /**
- * Counts a response, in place of what its handler has reserved. Returns undefined if it need not count. If nothing was
- * reserved and the budget is full, it discards the response and throws LIMIT_EXCEEDED.
+ * Counts an encoded response, in place of what its handler has reserved. Returns undefined if it need not count. If nothing was
+ * reserved and the budget is full, it discards the response and throws LIMIT_EXCEEDED. For a response that is not encoded yet,
+ * `buffers` are what it keeps in memory.
  */
 export function holdResponse(
   response: RawMessage,
   reserved: Claim | undefined,
   call: RawContext,
-  { claimFor }: Pick<CallEnvironment, 'claimFor'> = {},
+  { claimFor }: Pick<CallEnvironment, 'claimFor'>,
+  buffers?: readonly Uint8Array[],
 ): Claim | undefined {
-  const claim = reserved ?? (sizeOf(response) > uncountedBytesMax ? claimFor?.(call) : undefined);
+  const claim = reserved ?? (messageLength(response) > uncountedBytesMax ? claimFor?.(call) : undefined);
   claim?.watch(call);
-  if (claim === undefined || claim.hold(buffersOf(response))) return claim;
+  if (claim === undefined || claim.hold(buffers ?? piecesOf(response))) return claim;
   discardMessage(response);
   throw budgetFull();
 }

@@ -7,7 +7,7 @@
  */
 
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { discardMessage, holdResponse, type OnLeft, type Push, pushKey, sizeOf } from '@fleetmq/rpc';
+import { buffersOf, discardMessage, holdResponse, type OnLeft, type Push, pushKey, sizeOf } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
 import {
   assert,
@@ -259,7 +259,8 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
 
   #hold(message: RawMessage): Claim | undefined {
     if (sizeOf(message) <= uncountedBytes) return undefined;
-    return holdResponse(message, this.#budgets.claimFor(this.#context), this.#context);
+    const claim = this.#budgets.claimFor(this.#context);
+    return holdResponse(message, claim, this.#context, {}, buffersOf(message));
   }
 
   #releaseTaken(wasSent: boolean): void {
