@@ -2,9 +2,10 @@
  * Bundles apps/console into services/gateway/dist/console, from where the gateway serves and ships it. workspace.ts runs this
  * whenever one of the listed inputs has changed. It must run without dev dependencies.
  */
-import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { build, type Metafile } from 'esbuild';
+import { licensesOf } from './licenses.ts';
 import { root } from './tools.ts';
 
 const source = 'apps/console/src';
@@ -36,7 +37,7 @@ export async function buildConsole(): Promise<void> {
   mkdirSync(assets, { recursive: true });
   for (const { path, contents } of outputFiles) replaceFile(path, contents);
   replaceFile(join(dist, 'console', 'index.html'), pageOf(metafile));
-  replaceFile(join(dist, 'console', 'licenses.txt'), licensesOf(metafile));
+  replaceFile(join(dist, 'console', 'licenses.txt'), licensesOf(Object.keys(metafile.inputs)));
   const current = outputFiles.map(({ path }) => basename(path));
   for (const name of readdirSync(assets)) if (!current.includes(name)) rmSync(join(assets, name), { force: true });
 
@@ -54,20 +55,6 @@ function pageOf({ outputs }: Metafile): string {
     page = page.replace(`"${entry}"`, `"assets/${basename(output)}"`);
   }
   return page;
-}
-
-/** The license of each bundled library, which must accompany its code. */
-export function licensesOf({ inputs }: Metafile): string {
-  const directories = Object.keys(inputs).flatMap((path) => /.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
-  const sections = [...new Set(directories)].sort().map((directory) => {
-    const read = (file: string): string => readFileSync(join(root, directory, file), 'utf8');
-    const { name, version, license } = JSON.parse(read('package.json')) as Record<string, string>;
-    return [
-      `${name} ${version} (${license})`,
-      ...globSync('LICEN[CS]E*', { cwd: join(root, directory) }).map(read),
-    ].join('\n\n');
-  });
-  return `${sections.join('\n\n')}\n`;
 }
 
 function replaceFile(path: string, contents: string | Uint8Array): void {

@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, mkdtempDisposableSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
 import { build } from 'esbuild';
-import { browserTargets, licensesOf } from './build-console.ts';
+import { browserTargets } from './build-console.ts';
+import { licensesOf } from './licenses.ts';
 import { escapeHtml } from './manual-code.ts';
 import { movedSections } from './manual-moves.ts';
 import { assetPath, type IndexEntry, ManualPages, type Page, relativeUrl } from './manual-pages.ts';
@@ -57,7 +58,7 @@ async function writeManual(target: string): Promise<string[]> {
     assert.ok(!files.has(page.path), `${page.source} and another file would both become ${page.path}`);
     files.set(page.path, layOut(page, index, shared));
   }
-  files.set('licenses.txt', licensesOf(metafile));
+  files.set('licenses.txt', licensesOf(Object.keys(metafile.inputs)));
   replaceDirectory(target, files);
   return [...manual.inputs, ...Object.keys(metafile.inputs).filter((path) => !path.includes('node_modules/'))];
 }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const sources = new URL('../apps/cli/src/main.ts', import.meta.url);
-const built = new URL('../dist/cli/node_modules/@fleetmq/cli/bin/fleetmq.mjs', import.meta.url);
+const built = new URL('../dist/cli/fleetmq.mjs', import.meta.url);
 
 if (existsSync(sources)) {
   process.argv.splice(2, 0, fileURLToPath(sources));

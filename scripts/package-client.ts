@@ -1,88 +1,107 @@
 /**
- * Makes the client's archive self-contained. Every module of another workspace package that the client reaches moves into
- * that archive, under `internal/`. The other package's archive re-exports the module from there instead of keeping a copy,
- * so a project that installs both still has one `DomainError` class and one `Offset` type.
+ * Builds the packages that applications import and bundle: `@fleetmq/client` and `@fleetmq/nestjs`. Their syntax stays at ES2022,
+ * which Safari 16 runs. Each has a CommonJS build too, for Jest and other loaders that cannot `require()` an ES module.
+ *
+ * The client's `node/` contains the protobuf library, because loading its many modules would double the time of the import. Its
+ * `web/` imports that library instead, so that a page which uses protobuf itself downloads only one copy.
  */
-import { basename, posix } from 'node:path';
-import { readModule, type WorkspacePackage } from './package-manifest.ts';
-import { defaultFileOf, reachableFiles, relativeSource } from './reachable.ts';
+import { basename, join } from 'node:path';
+import type { BuildOptions, OutputOptions } from 'rolldown';
+import { bundle } from './bundle.ts';
+import { bundleTypes } from './bundle-types.ts';
+import { clientLibraries, versionsOf } from './package-libraries.ts';
+import { conditionsOf, peersOf, readManifest, writeManifest } from './package-manifest.ts';
+import { root } from './tools.ts';
+import { version } from './version.ts';
 
-export const clientName = '@fleetmq/client';
+/** The client's public entry points besides its root. The others in its package.json serve only the workspace. */
+export const clientEntries: readonly string[] = ['node', 'web', 'page', 'tracing', 'outbox'];
 
-/** The name of a workspace package other than the client in an import. The groups are the quote, package and subpath. */
-const workspaceImport = /(?<=from |import\()(["'])(@fleetmq\/(?!client)[\w-]+)([^"']*)\1/g;
+/** A page's bundler drops whole files best, so these get files of their own, and importing an error does not add the client. */
+const errorModules = [
+  'consumer/non-retriable-error',
+  'consumer/unreadable',
+  'load/load-error',
+  'query/shape',
+  'queues/job',
+  'tables/invalid-record',
+];
 
-/** A source file, relative to its package's directory. */
-export interface Module {
-  readonly owner: WorkspacePackage;
-  readonly file: string;
+const transform = { target: 'es2022' };
+const commonJs: OutputOptions = {
+  format: 'cjs',
+  entryFileNames: '[name].cjs',
+  chunkFileNames: '[name]-[hash].cjs',
+  dynamicImportInCjs: false,
+  sourcemapExcludeSources: true,
+};
+
+/** The command's archive has the complete package of the client in its dist/cli. */
+export function clientIn(cli: string): string {
+  return join(cli, 'node_modules', '@fleetmq', 'client');
 }
 
-export class ClientContents {
-  /** The client's own modules and those that it takes from other packages, by their path in its archive. */
-  readonly modules = new Map<string, Module>();
-  /** The third-party packages that these modules load, each with a workspace package that depends on it. */
-  readonly libraries = new Map<string, WorkspacePackage>();
-  readonly #packages: readonly WorkspacePackage[];
+export async function buildClient(target: string): Promise<void> {
+  const sourcesOf = (names: readonly string[]): Record<string, string> =>
+    Object.fromEntries(names.map((name) => [basename(name), `packages/client/src/${name}.ts`]));
+  const forNode: BuildOptions = {
+    input: sourcesOf(['root-node', 'root-web', ...clientEntries]),
+    platform: 'node',
+    external: '@opentelemetry/api',
+    transform,
+  };
+  const external = /^@(bufbuild\/protobuf|opentelemetry\/api)\b/;
+  const portable = ['root-web', ...clientEntries.filter((name) => name !== 'node')];
+  const forWeb: BuildOptions = {
+    input: sourcesOf([...portable, ...errorModules]),
+    platform: 'browser',
+    external,
+    transform,
+  };
+  await bundle(join(target, 'node'), forNode);
+  await bundle(join(target, 'cjs'), { ...forNode, output: commonJs });
+  await bundle(join(target, 'web'), forWeb);
+  await bundleTypes(sourcesOf(['root-web', ...clientEntries]), join(target, 'types'), external);
 
-  /** Takes the client and its workspace dependencies, whose declarations `tsc -b` must have written. */
-  constructor(packages: readonly WorkspacePackage[]) {
-    this.#packages = packages;
-    const add = (module: Module) => this.modules.set(pathOf(module), module);
-    const client = this.#package(clientName);
-    for (const file of reachableFiles(client.directory, client.manifest)) add({ owner: client, file });
-    // Iterating over a Map also visits the entries that are added meanwhile.
-    for (const { owner, file } of this.modules.values()) {
-      // A declaration can import a type that the source only infers.
-      const { source, declaration } = readModule(owner, file);
-      const text = source + declaration;
-      for (const [, , path, extension] of text.matchAll(relativeSource)) {
-        add({ owner, file: posix.join(posix.dirname(file), `${path}.${extension}`) });
-      }
-      for (const [, , name = '', subpath = ''] of text.matchAll(workspaceImport)) add(this.#resolve(name, subpath));
-      // Any quoted name counts, because addons are loaded through `createRequire`.
-      for (const name of Object.keys({ ...owner.manifest.dependencies, ...owner.manifest.optionalDependencies })) {
-        if (!name.startsWith('@fleetmq/') && new RegExp(`["']${name}["'/]`).test(text)) this.libraries.set(name, owner);
-      }
-    }
-  }
-
-  /** Replaces the imports of workspace packages in the module at `path` with relative paths inside the archive. */
-  link(path: string, text: string): string {
-    return text.replace(workspaceImport, (_, quote, name, subpath) => {
-      const relative = posix.relative(posix.dirname(path), pathOf(this.#resolve(name, subpath)));
-      return `${quote}${relative.startsWith('.') ? '' : './'}${relative}${quote}`;
-    });
-  }
-
-  /**
-   * Returns the text that replaces a module in its own package's archive, if the module has moved. Generated code and the
-   * version check stay in both archives: they have no classes, and must load without the client.
-   */
-  reexportOf(module: Module): string | undefined {
-    const path = pathOf(module);
-    const stays = module.owner.manifest.name === '@fleetmq/gen' || path.endsWith('.cjs');
-    if (stays || !this.modules.has(path)) return undefined;
-    return `export * from '${clientName}/${path.replace(/\.ts$/, '')}';\n`;
-  }
-
-  #package(name: string): WorkspacePackage {
-    const found = this.#packages.find(({ manifest }) => manifest.name === name);
-    if (found === undefined) throw new Error(`the client imports ${name}, which is not among its dependencies`);
-    return found;
-  }
-
-  #resolve(name: string, subpath: string): Module {
-    const owner = this.#package(name);
-    const { exports = {} } = owner.manifest;
-    const target = exports[`.${subpath}`] ?? exports['./*'];
-    if (target === undefined) throw new Error(`${name} does not export .${subpath}`);
-    const file = defaultFileOf(target).replace('*', subpath.slice(1));
-    return { owner, file: posix.normalize(file) };
-  }
+  const exportOf = (name: string, nodeName = name): object => {
+    const types = `types/${name}`;
+    const node = conditionsOf({ types, esm: `node/${nodeName}`, cjs: `cjs/${nodeName}` });
+    if (!portable.includes(name)) return node;
+    return { node, default: conditionsOf({ types, esm: `web/${name}`, cjs: `cjs/${name}` }) };
+  };
+  writeManifest('packages/client', target, {
+    sideEffects: false,
+    exports: {
+      '.': exportOf('root-web', 'root-node'),
+      ...Object.fromEntries(clientEntries.map((name) => [`./${name}`, exportOf(name)])),
+      './package.json': './package.json',
+    },
+    // For TypeScript's `moduleResolution: node10`, which ignores `exports`.
+    types: './types/root-web.d.ts',
+    typesVersions: { '*': Object.fromEntries(clientEntries.map((name) => [name, [`./types/${name}.d.ts`]])) },
+    dependencies: versionsOf(clientLibraries),
+    ...peersOf({
+      ...readManifest(join(root, 'packages/client')).peerDependencies,
+      ...readManifest(join(root, 'packages/record')).optionalDependencies,
+    }),
+  });
 }
 
-function pathOf({ owner, file }: Module): string {
-  const path = file.replaceAll('\\', '/');
-  return owner.manifest.name === clientName ? path : `internal/${basename(owner.directory)}/${path}`;
+/** The client is a peer, because applications inject its `Client` class, and so need the same copy. */
+export async function buildNestjs(target: string): Promise<void> {
+  const input = { index: 'packages/nestjs/src/index.ts' };
+  const external = /^@(fleetmq\/client|nestjs)\//;
+  const options: BuildOptions = { input, platform: 'node', external, transform };
+  await bundle(join(target, 'lib'), options);
+  await bundle(join(target, 'lib'), { ...options, output: commonJs });
+  await bundleTypes(input, join(target, 'lib'), external);
+  writeManifest('packages/nestjs', target, {
+    sideEffects: false,
+    exports: {
+      '.': conditionsOf({ types: 'lib/index', esm: 'lib/index', cjs: 'lib/index' }),
+      './package.json': './package.json',
+    },
+    types: './lib/index.d.ts',
+    ...peersOf(readManifest(join(root, 'packages/nestjs')).peerDependencies, { '@fleetmq/client': version }),
+  });
 }

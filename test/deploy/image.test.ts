@@ -39,14 +39,6 @@ test('the entry point runs fleetmq, unless it is given a script or another progr
   }
 });
 
-test('the image has the files that `fleetmq proto export` reads', (t) => {
-  const app = mkdtempSync(join(tmpdir(), 'fleetmq-image-'));
-  t.after(() => rmSync(app, { recursive: true }));
-  execFileSync(process.execPath, [join(root, 'scripts/image-sources.ts'), root, app]);
-  for (const path of ['proto/client/producer.proto', 'proto/grpc-service-config.json'])
-    assert.equal(readFileSync(join(app, path), 'utf8'), readFileSync(join(root, path), 'utf8'));
-});
-
 test('the health check succeeds only while the service is ready', async () => {
   const readiness = new Readiness(['logs recovered']);
   await using stack = new AsyncDisposableStack();

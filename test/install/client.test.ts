@@ -1,8 +1,9 @@
 /** The client alone, installed as its README says, in each of the ways that applications load it. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import * as client from '@fleetmq/client';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
 import { root } from '../../scripts/tools.ts';
@@ -126,19 +127,24 @@ test('jsdom', async () => {
   await assertRoundTrips(project, `"$CLONE/test/install/testing/in-jsdom.ts" ${await bundle('cjs', project)}`);
 });
 
-test('the Node client does not load the server runtime', async () => {
-  project.write(
-    'probe.mjs',
-    `import { registerHooks } from 'node:module';
-     registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
-     await import('@fleetmq/client/node');`,
-  );
-  const loaded = (await project.run('node probe.mjs')).split('\n');
-  assert.ok(loaded.some((url) => url.endsWith('/rpc/src/lane/client.js')));
+test('the Node client has none of the server runtime', () => {
+  const maps = globSync(join(project.directory, 'node_modules/@fleetmq/client/node/*.map'));
+  const sources = maps.flatMap((path) => JSON.parse(readFileSync(path, 'utf8')).sources);
+  assert.ok(sources.includes('fleetmq/packages/rpc/src/lane/client.ts'));
+  const ofServers = /\/(pino|zod|yaml|fastify)\/|runtime\/(config|disk|ops)\/|rpc\/src\/server\/rpc-/;
   assert.deepEqual(
-    loaded.filter((url) =>
-      /\/(pino|zod|yaml|fastify)\/|node:sqlite|runtime\/(config|disk|ops)\/|rpc\/src\/server\/rpc-/.test(url),
-    ),
+    sources.filter((path) => ofServers.test(path)),
     [],
   );
+});
+
+test('a browser bundle that imports only errors does not contain the client', async () => {
+  const hasClient = async (names) => {
+    const stdin = { contents: `export { ${names} } from '@fleetmq/client';`, resolveDir: project.directory };
+    const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
+    return /\bGroupConsumer = class\b/.test(outputFiles[0].text);
+  };
+  const errors = Object.keys(client).filter((name) => name.endsWith('Error'));
+  assert.equal(await hasClient('connect'), true);
+  assert.equal(await hasClient(errors.join(', ')), false);
 });

@@ -1,6 +1,6 @@
 /** The archives' declarations compile without `skipLibCheck`, for ES2022, the oldest target that the manual promises. */
 import assert from 'node:assert/strict';
-import { globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { globSync, mkdirSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { before, test } from 'node:test';
 import { root, runTool } from '../../scripts/tools.ts';
@@ -10,9 +10,17 @@ import { builtArchives, Project } from './testing/user.ts';
 const project = new Project();
 const modules = join(project.directory, 'node_modules');
 
-/** The entry points for users. The others serve FleetMQ's own tests, and expose Connect's types, which need the DOM library. */
-const portable = ['', '/node', '/web', '/page', '/tracing', '/outbox', '/formats'].map((path) => `client${path}`);
+const portable = ['', '/node', '/web', '/page', '/tracing', '/outbox'].map((path) => `client${path}`);
 const forNode = [...portable, 'testkit', 'nestjs'];
+
+/** Each with a workspace package that has installed it. */
+const libraries = {
+  '@bufbuild/protobuf': 'client',
+  '@opentelemetry/api': 'client',
+  '@types/node': 'client',
+  '@nestjs/common': 'nestjs',
+  '@nestjs/core': 'nestjs',
+};
 
 before(async () => {
   for (const archive of globSync(join(builtArchives, `fleetmq-*-${version}.tgz`))) {
@@ -20,19 +28,12 @@ before(async () => {
     mkdirSync(directory, { recursive: true });
     await project.run(`tar xzf "${archive}" -C "${directory}" --strip-components=1`);
   }
-  const installed = globSync('{packages,services}/*/node_modules/{[a-z]*,@*/*}', { cwd: root });
-  const libraries = new Map(installed.map((path) => [path.split('node_modules/')[1], join(root, path)]));
-  for (const [name, path] of libraries) {
-    if (name.startsWith('@fleetmq/')) continue;
+  // Any other library that a declaration imports is missing, as it would be for users.
+  for (const [name, owner] of Object.entries(libraries)) {
     mkdirSync(join(modules, name, '..'), { recursive: true });
-    symlinkSync(path, join(modules, name));
+    symlinkSync(join(root, 'packages', owner, 'node_modules', name), join(modules, name));
   }
 });
-
-function everyEntryOf(name) {
-  const { exports } = JSON.parse(readFileSync(join(modules, '@fleetmq', name, 'package.json'), 'utf8'));
-  return Object.keys(exports).flatMap((key) => (/\*|\.json$/.test(key) ? [] : [name + key.slice(1)]));
-}
 
 async function assertCompiles(file, entries, compilerOptions) {
   project.write(file, entries.map((entry, index) => `export * as entry${index} from '@fleetmq/${entry}';`).join('\n'));
@@ -44,9 +45,6 @@ async function assertCompiles(file, entries, compilerOptions) {
 
 const target = 'es2022';
 const node = { target, module: 'nodenext', types: ['node'] };
-
-test(`every entry point compiles for ${target}`, () =>
-  assertCompiles('all.mts', ['client', 'testkit', 'nestjs'].flatMap(everyEntryOf), node));
 
 for (const file of ['app.mts', 'app.cts']) {
   test(`${file} compiles for ${target} without the DOM library`, () =>

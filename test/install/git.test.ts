@@ -55,11 +55,10 @@ test('a global install outlives its temporary clone, and does not make the build
   await repository.run('mkdir scripts');
   repository.write(
     'scripts/package-cli.ts',
-    `import { mkdirSync, writeFileSync } from 'node:fs';
-     import { npm } from './packages.ts';
-     const bin = process.argv[2] + '/node_modules/@fleetmq/cli/bin';
-     mkdirSync(bin, { recursive: true });
-     writeFileSync(bin + '/fleetmq.mjs', 'console.log("global:", ' + npm('.', 'config', 'get', 'global') + ')');`,
+    `import { execSync } from 'node:child_process';
+     import { mkdirSync, writeFileSync } from 'node:fs';
+     mkdirSync(process.argv[2], { recursive: true });
+     writeFileSync(process.argv[2] + '/fleetmq.mjs', 'console.log("global:", ' + execSync('npm config get global') + ')');`,
   );
   await repository.run(`git add scripts/package-cli.ts && ${commit}`);
   await global.run(`npm install --global --prefix "$PWD" --globalconfig "$(npm config get globalconfig)" ${url}`);

@@ -1,17 +1,15 @@
-/** The Dockerfile names each package.json, so that the layer with the dependencies stays cached when sources change. */
+/** The directory that the image runs from, built without Docker. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
-import { test } from 'node:test';
-import { withDependencies } from '../../scripts/packages.ts';
-import { root } from '../../scripts/tools.ts';
+import { before, test } from 'node:test';
+import { assertCommandWorks, Project } from './testing/user.ts';
 
-test('the image installs every workspace package that its services and the CLI need', () => {
-  const dockerfile = readFileSync(join(root, 'Dockerfile'), 'utf8');
-  const needed = withDependencies(...dockerfile.match(/(?<=--filter-prod )[^.\s]+/g));
-  const paths = needed.map(({ directory }) => relative(root, directory));
-  assert.deepEqual(
-    paths.filter((path) => !dockerfile.includes(`COPY ${path}/package.json ${path}/\n`)),
-    [],
-  );
+const image = new Project();
+
+before(() => image.run('node "$CLONE/scripts/package-image.ts" .'));
+
+test('its command runs server, dev, produce and consume', () => assertCommandWorks(image, 'node fleetmq.mjs'));
+
+test("a container's command may name a service's source file", async () => {
+  for (const role of ['controller', 'broker', 'gateway'])
+    assert.match(await image.run(`node services/${role}/src/main.ts --help`), /--log\.level/);
 });

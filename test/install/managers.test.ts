@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { version } from '../../scripts/version.ts';
 import { directoryOf, managers } from './testing/tools.ts';
-import { installCommand, Project } from './testing/user.ts';
+import { builtArchives, installCommand, Project } from './testing/user.ts';
 
 /** How each tool spells `npm install --global`. The commands go into ./bin. */
 const globalInstalls = {
@@ -28,7 +28,7 @@ function translate(manager: string, command: string): string {
 for (const manager of managers) {
   test(`${manager}: all the archives install together, and the command, the client and the test kit work`, async () => {
     const project = new Project();
-    await project.run(translate(manager, installCommand('docs/install.md', 'For tests')));
+    await project.run(translate(manager, `npm install "${builtArchives}"/*.tgz`));
     assert.ok((await project.run('node_modules/.bin/fleetmq --version')).includes(version));
     project.write(
       'shared.mjs',
@@ -38,6 +38,18 @@ for (const manager of managers) {
        console.log(fleet.client instanceof Client);`,
     );
     assert.equal(await project.run('node shared.mjs'), 'true\n');
+  });
+
+  test(`${manager}: the test kit installs alone`, async () => {
+    const project = new Project();
+    await project.run(translate(manager, installCommand('docs/install.md', 'For tests')));
+    project.write(
+      'alone.mjs',
+      `import { startFleet } from '@fleetmq/testkit';
+       await using fleet = await startFleet({ controllers: 1, brokers: 1 });
+       console.log((await fleet.client.admin.brokers()).length);`,
+    );
+    assert.equal(await project.run('node alone.mjs'), '1\n');
   });
 
   test(`${manager}: the deployment guide's install upgrades a global one, without network or scripts`, async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { selfContainedManifest } from '../../scripts/package-manifest.ts';
+import { registryFields } from '../../scripts/package-manifest.ts';
 import { version } from '../../scripts/version.ts';
 import { builtArchives, Project } from './testing/user.ts';
 
@@ -52,7 +52,7 @@ for (const name of ['fleetmq', 'fleetmq-client']) {
 
 test("the repository's address comes from the environment", (t) => {
   t.mock.property(process, 'env', { GITHUB_SERVER_URL: 'https://git.example.com', GITHUB_REPOSITORY: 'ann/mq' });
-  assert.equal(selfContainedManifest().repository.url, 'git+https://git.example.com/ann/mq.git');
+  assert.equal(registryFields().repository.url, 'git+https://git.example.com/ann/mq.git');
   delete process.env.GITHUB_REPOSITORY;
-  assert.equal(selfContainedManifest().repository, undefined);
+  assert.equal(registryFields().repository, undefined);
 });

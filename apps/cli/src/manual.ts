@@ -11,7 +11,7 @@ export function pageUrl(path: string, gatewayManual?: string): string {
   if (page === null) return path;
   const file = `${page[1]}.html${page[2] ?? ''}`;
   if (gatewayManual !== undefined) return `${gatewayManual}${file}`;
-  const installed = new URL(`../dist/manual/${file}`, import.meta.resolve('@fleetmq/gateway/service'));
+  const installed = new URL(`../../../services/gateway/dist/manual/${file}`, import.meta.url);
   return existsSync(installed) ? installed.href : path;
 }
 

@@ -7,7 +7,7 @@ test('every block of the install guide has a test in test/install', async () => 
   guide.take('fleetmq-client-*.tgz'); // readme.test.ts
   guide.take('npm install ./vendor/*.tgz'); // vendored.test.ts
   guide.take('fleetmq-nestjs-*.tgz'); // nestjs.test.ts
-  guide.take('packages/*.tgz'); // archives.test.ts
+  guide.take('fleetmq-testkit-*.tgz'); // archives.test.ts
   guide.take('npm install --global'); // global.test.ts
   guide.end();
 });

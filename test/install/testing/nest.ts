@@ -9,7 +9,7 @@ import { before, describe, test } from 'node:test';
 import { startFleet } from '@fleetmq/testkit';
 import { needsPostgres, startPostgres } from '../../conformance/postgres.ts';
 import { blocksToRun } from '../../docs/testing/guide.ts';
-import { builtArchives, cache, installCommand, Project } from './user.ts';
+import { cache, installCommand, Project } from './user.ts';
 
 const modern = { module: 'nodenext', target: 'ES2023', isolatedModules: true, esModuleInterop: true };
 
@@ -274,8 +274,7 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
     });
 
     test('the test kit runs in Jest, and durable providers are created once for each tenant', async () => {
-      // This leaves out the self-contained archive, which is the slowest to install.
-      await project.run(`npm install "${builtArchives}"/fleetmq-[a-z]*.tgz`);
+      await project.run(installCommand('docs/install.md', 'For tests'));
       writeGuide('http://127.0.0.1:7600');
       project.write('src/tenants.spec.ts', tenantsSpec);
       await project.run('node node_modules/typescript/bin/tsc --noEmit');

@@ -67,10 +67,8 @@ function readIfPresent(file: string): string | undefined {
   return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
 }
 
-/** An archive has `proto/` inside the package @fleetmq/gen, while a clone and the image have it beside that package. */
 function readContract(): Files {
-  const gen = fileURLToPath(new URL('../..', import.meta.resolve('@fleetmq/gen/common/types')));
-  const cwd = existsSync(join(gen, 'proto')) ? join(gen, 'proto') : join(gen, '../proto');
+  const cwd = fileURLToPath(new URL('../../../../proto', import.meta.url));
   const paths = globSync(['**/*.proto', serviceConfigName], { cwd });
   return new Map(paths.map((path) => [path.replaceAll(sep, '/'), readFileSync(join(cwd, path), 'utf8')]));
 }
