@@ -159,11 +159,6 @@ export async function startFleet(options: FleetOptions = {}): Promise<Fleet> {
   }
 }
 
-/** Returns the metrics that each role has declared in a cluster from `startFleet`. */
-export function declaredMetrics(fleet: Fleet): Record<FleetRole, readonly MetricDeclaration[]> {
-  return (fleet as FleetInProcess).declaredMetrics();
-}
-
 function checkFleetOptions(options: FleetOptions): void {
   checkKeys('startFleet()', options, [
     'controllers',
@@ -292,6 +287,7 @@ class FleetInProcess implements Fleet {
     if (!(await isIdle())) await waitFor(`the queue ${queue} still has waiting or running jobs`, isIdle, { timeoutMs });
   }
 
+  /** For the generator of the metrics' reference. */
   declaredMetrics(): Record<FleetRole, readonly MetricDeclaration[]> {
     return {
       controller: this.#controllers[0]?.member?.metrics.declarations() ?? [],
