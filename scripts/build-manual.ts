@@ -9,7 +9,6 @@ import { build } from 'esbuild';
 import { browserTargets } from './build-console.ts';
 import { licensesOf } from './licenses.ts';
 import { escapeHtml } from './manual-code.ts';
-import { movedSections } from './manual-moves.ts';
 import { assetPath, type IndexEntry, ManualPages, type Page, relativeUrl } from './manual-pages.ts';
 import { searchTerms } from './manual-terms.ts';
 import { print, root } from './tools.ts';
@@ -21,15 +20,13 @@ type SharedAssets = Record<string, string>;
 
 export async function buildManual(): Promise<void> {
   const inputs = await writeManual(join(dist, 'manual'));
-  const scripts = ['build-manual', 'manual-code', 'manual-moves', 'manual-pages', 'manual-terms'].map(
-    (name) => `scripts/${name}.ts`,
-  );
+  const scripts = ['build-manual', 'manual-code', 'manual-pages', 'manual-terms'].map((name) => `scripts/${name}.ts`);
   writeFileSync(join(dist, 'manual-inputs.json'), JSON.stringify([...inputs, ...scripts, 'pnpm-lock.yaml']));
 }
 
 /** Replaces `target`, and returns the sources that were read. */
 async function writeManual(target: string): Promise<string[]> {
-  const manual = new ManualPages(root, movedSections);
+  const manual = new ManualPages(root);
   const index = manual.index();
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,

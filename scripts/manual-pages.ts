@@ -2,14 +2,12 @@
  * Renders the README and every file that its links lead to as the pages of the manual. Anchors equal GitHub's. All links are
  * relative, so the pages work under any path. Raw HTML is never passed through, because the pages share the console's origin.
  */
-import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import Slugger from 'github-slugger';
 import { Marked, Renderer, type RendererObject, type Token } from 'marked';
 import { codeBlock, escapeHtml } from './manual-code.ts';
-import { formerPaths, type MovedSections } from './manual-moves.ts';
 
 export interface Section {
   /** Empty for the start of a page. */
@@ -53,12 +51,10 @@ export class ManualPages {
   /** The repository's files that were read. */
   readonly inputs: Set<string> = new Set();
   readonly #root: string;
-  readonly #moved: MovedSections;
   readonly #linked = new Set(['README.md', 'docs/README.md']);
 
-  constructor(root: string, moved: MovedSections = {}) {
+  constructor(root: string) {
     this.#root = root;
-    this.#moved = moved;
     // Iterating over a Set also visits the elements that are added meanwhile.
     for (const source of this.#linked) {
       this.pages.push(source.endsWith('.md') ? this.#renderMarkdown(source) : this.#renderFile(source));
@@ -123,7 +119,7 @@ export class ManualPages {
         .toString()
         .replace(/^\ufeff/, ''),
     );
-    const html = marked.parser(tokens) + this.#movedNotes(source);
+    const html = marked.parser(tokens);
 
     const sections: Section[] = [];
     for (const token of tokens) {
@@ -135,16 +131,6 @@ export class ManualPages {
       else last?.passages.push(...passagesOf(token));
     }
     return { source, path: pathOf(source), title: sections[0]?.heading ?? source, html, sections, links };
-  }
-
-  /** Each note has the anchor of a section that has moved, and links to its new place. */
-  #movedNotes(source: string): string {
-    const notes = Object.entries(this.#moved[source] ?? {}).map(([anchor, href]) => {
-      const target = this.#resolve(source, href, false);
-      assert.ok(target !== undefined, `the section ${anchor} of ${source} has moved to ${href}, which does not exist`);
-      return `<p class="moved" id="${anchor}">This section has <a href="${escapeHtml(target)}">moved</a>.</p>\n`;
-    });
-    return notes.join('');
   }
 
   #renderFile(source: string): Page {
@@ -192,11 +178,9 @@ export class ManualPages {
   }
 }
 
-/** Files outside docs/ get flat names, because packaging removes directories such as `examples`. */
+/** Files outside docs/ get flat names in one directory. */
 function pathOf(source: string): string {
   if (source === 'README.md') return 'index.html';
-  const former = formerPaths[source];
-  if (former !== undefined) return former;
   const name = `${source.replace(/\.md$/, '')}.html`;
   if (source.startsWith('docs/')) return name.slice('docs/'.length);
   return `repository/${name.replace(/^\./, '').replaceAll('/', '-')}`;

@@ -60,7 +60,7 @@ test('it has every page, and every link leads to a file and an anchor below its 
   assert.deepEqual(broken, []);
 });
 
-test('no page has an anchor twice, as it would if a section that is listed as moved came back', () => {
+test('no page has an anchor twice', () => {
   const repeated = [...files].flatMap(([path, html]) => {
     const ids = path.endsWith('.html') ? html.match(/(?<=<[^<>]* id=")[^"]+/g) : [];
     return ids.filter((id, index) => ids.indexOf(id) !== index).map((id) => `${path}#${id}`);
@@ -207,31 +207,22 @@ test('behind a proxy that adds a prefix', async (t) => {
     assert.equal(pageUrl('docs/later-release'), 'docs/later-release');
   });
 
-  await t.test(
-    'old links lead to a moved page or section, and code can be copied and is not clipped',
-    needsChromium,
-    async () => {
-      await using browser = await launchChromium();
-      const tab = await ConsoleTab.open(browser, proxy.url);
-      const { page } = tab;
-      await page.goto(`${proxy.url}/docs/internals/storage-format.html#the-journal`);
-      assert.match(await page.textContent(':target'), /^The journal/);
-      await page.goto(`${proxy.url}/docs/reference/cli.html#producing`, { waitUntil: 'commit' });
-      await page.waitForURL(`${proxy.url}/docs/reference/commands.html#produce`);
+  await t.test('code can be copied and is not clipped', needsChromium, async () => {
+    await using browser = await launchChromium();
+    const tab = await ConsoleTab.open(browser, proxy.url);
+    const { page } = tab;
+    await page.goto(`${proxy.url}/docs/start/events.html`);
+    const selected = await page.locator('pre', { hasText: 'Ada ordered tea' }).evaluate((block) => {
+      getSelection().selectAllChildren(block);
+      return getSelection().toString();
+    });
+    assert.equal(selected.trim(), 'node order.mjs Ada tea\nnode order.mjs Ada latte');
 
-      await page.goto(`${proxy.url}/docs/start/events.html`);
-      const selected = await page.locator('pre', { hasText: 'Ada ordered tea' }).evaluate((block) => {
-        getSelection().selectAllChildren(block);
-        return getSelection().toString();
-      });
-      assert.equal(selected.trim(), 'node order.mjs Ada tea\nnode order.mjs Ada latte');
-
-      await page.goto(`${proxy.url}/docs/`);
-      const overflows = await page.$$eval('pre', (blocks) => blocks.map((each) => each.scrollWidth - each.clientWidth));
-      assert.deepEqual(new Set(overflows), new Set([0]));
-      await tab.audit();
-    },
-  );
+    await page.goto(`${proxy.url}/docs/`);
+    const overflows = await page.$$eval('pre', (blocks) => blocks.map((each) => each.scrollWidth - each.clientWidth));
+    assert.deepEqual(new Set(overflows), new Set([0]));
+    await tab.audit();
+  });
 
   await t.test('a reader finds a section with the keyboard, in both themes and on a phone', needsChromium, async () => {
     await using browser = await launchChromium();

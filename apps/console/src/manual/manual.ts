@@ -10,14 +10,6 @@ const list = find('search ol');
 const themeButton = find('header button');
 const manualRoot = find<HTMLAnchorElement>('.brand').href;
 
-/** An old link to a section that has moved leads to a note with the new address. */
-function followMove(): void {
-  const link = document.getElementById(location.hash.slice(1))?.querySelector<HTMLAnchorElement>('.moved > a');
-  if (link) location.replace(link.href);
-}
-followMove();
-addEventListener('hashchange', followMove);
-
 let loading: Promise<ManualSearch> | undefined;
 
 /** The sections are downloaded and indexed only once the reader starts to search. */
