@@ -1,6 +1,6 @@
 /**
  * Bundles the code that runs only in Node: the command, the services and the test kit. The archives, the image, a clone and the
- * tests all start from such a bundle. What the sources load with `import()` gets its own file, so a process reads only what it uses.
+ * tests all start from such bundles. What the sources load with `import()` gets its own file, so a process reads only what it uses.
  *
  * The sources locate other files through `import.meta`, which this rewrites:
  *
@@ -8,53 +8,60 @@
  * - Any other use keeps its path in the workspace, below a `home` directory that has the assets and addons.
  */
 import { dirname, join, relative, resolve, sep } from 'node:path';
-import type { Plugin } from 'rolldown';
+import type { BuildOptions, Plugin } from 'rolldown';
 import { bundle } from './bundle.ts';
 import { root } from './tools.ts';
 
-/** The source file of each service, by the name of its bundle. */
-export const services = {
+/** Source files, by the name of their bundle. */
+type Programs = Readonly<Record<string, string>>;
+
+export const services: Programs = {
   controller: 'services/controller/src/main.ts',
   broker: 'services/broker/src/main.ts',
   gateway: 'services/gateway/src/main.ts',
-} as const;
-
-export const commandPrograms = {
-  ...services,
-  fleetmq: 'apps/cli/src/main.ts',
-  server: 'apps/cli/src/server/main.ts',
-} as const;
-
-export const testkitPrograms = { ...services, testkit: 'packages/testkit/src/index.ts' } as const;
+};
+const servers: Programs = { ...services, server: 'apps/cli/src/server/main.ts' };
+const command: Programs = { fleetmq: 'apps/cli/src/main.ts' };
+export const commandAndServers: Programs = { ...command, ...servers };
+export const testkit: Programs = { testkit: 'packages/testkit/src/index.ts' };
 
 /** The test kit imports the client under this name, so that each archive's manifest decides which copy that is. */
 export const linkedClient = '#client';
 
-const programUrl = /new URL\('(\.[^']+\.ts)', import\.meta\.url\)/g;
-const serviceUrl = /import\.meta\.resolve\(`@fleetmq\/(\$\{\w+\})\/main`\)/g;
+export interface Destination {
+  /** Receives `NAME.js` for each program. */
+  readonly directory: string;
+  readonly home: string;
+}
 
-/** Writes `NAME.js` into `directory` for each program. Returns the workspace's files that it has read. */
+/**
+ * Bundles the command, the servers that it starts, and `others`. Returns the workspace's files that it has read.
+ *
+ * The command has a separate build, because its many lazy actions would split the code that it shares with the servers into a hundred files.
+ */
+export async function bundleCommand(destination: Destination, others: Programs = {}): Promise<string[]> {
+  const groups = [
+    { name: 'grammar', test: /cli.src.program\.ts$|packages.shared.src/, priority: 1 },
+    { name: 'client', test: /client.src.node\.ts$/ },
+  ];
+  const ofCommand = await bundlePrograms(command, destination, { codeSplitting: { groups } });
+  const ofServers = await bundlePrograms({ ...servers, ...others }, destination);
+  return [...ofCommand, ...ofServers];
+}
+
 export async function bundlePrograms(
-  programs: Readonly<Record<string, string>>,
-  directory: string,
-  home: string,
+  programs: Programs,
+  destination: Destination,
+  output: BuildOptions['output'] = {},
 ): Promise<string[]> {
-  const inputs: string[] = [];
-  const listInputs: Plugin = {
-    name: 'list-inputs',
-    buildEnd() {
-      inputs.push(...this.getModuleIds());
-    },
-  };
-  await bundle(directory, {
+  const modules = await bundle(destination.directory, {
     input: programs,
     platform: 'node',
-    external: [linkedClient],
-    plugins: [relocate(directory, home), enableCompileCache, linkClient, listInputs],
+    plugins: [relocate(destination), enableCompileCache, requireLazyBuiltins, linkClient],
     // The sources would triple the size of the maps.
-    output: { sourcemapExcludeSources: true },
+    output: { ...output, sourcemapExcludeSources: true },
   });
-  const sources = inputs.filter((path) => path.startsWith(root) && !path.includes('node_modules'));
+  const sources = modules.filter((path) => path.startsWith(root) && !path.includes('node_modules'));
   return sources.map((path) => relative(root, path));
 }
 
@@ -73,6 +80,20 @@ const enableCompileCache: Plugin = {
   },
 };
 
+/** An `import` of a built-in module runs all its getters, whereas `require()` does not. Those of node:http load Node's whole `fetch`. */
+const requireLazyBuiltins: Plugin = {
+  name: 'require-lazy-builtins',
+  resolveId: {
+    filter: { id: /^(node:)?(http|process)$/ },
+    handler: (name, _importer, { kind }) =>
+      kind === 'require-call' ? undefined : `\0builtin:${name.replace('node:', '')}.cjs`,
+  },
+  load: {
+    filter: { id: /^\0builtin:/ },
+    handler: (id) => `module.exports = require('node:${id.slice('\0builtin:'.length, -'.cjs'.length)}');`,
+  },
+};
+
 const linkClient: Plugin = {
   name: 'link-client',
   resolveId: {
@@ -82,7 +103,11 @@ const linkClient: Plugin = {
   },
 };
 
-function relocate(directory: string, home: string): Plugin {
+const programUrl = /new URL\('(\.[^']+\.ts)', import\.meta\.url\)/g;
+const serviceUrl = /import\.meta\.resolve\(`@fleetmq\/(\$\{\w+\})\/main`\)/g;
+
+function relocate({ directory, home }: Destination): Plugin {
+  const names = new Map(Object.entries(commandAndServers).map(([name, path]) => [join(root, path), name]));
   const urlAtHome = (file: string): string => {
     const path = relative(directory, join(home, relative(root, file))).replaceAll(sep, '/');
     return `new URL(${JSON.stringify(path)}, import.meta.url).href`;
@@ -92,12 +117,14 @@ function relocate(directory: string, home: string): Plugin {
     transform: {
       filter: { id: /\.ts$/, code: 'import.meta' },
       handler(source, file) {
-        const bundledUrl = (path: string): string =>
-          `new URL(import.meta.ROLLDOWN_FILE_URL_${this.emitFile({ type: 'chunk', id: join(dirname(file), path) })})`;
+        const bundledUrl = (id: string): string =>
+          names.has(id)
+            ? `import.meta.resolve('./${names.get(id)}.js')`
+            : `import.meta.ROLLDOWN_FILE_URL_${this.emitFile({ type: 'chunk', id })}`;
         const code = source
-          .replace(programUrl, (_, path) => bundledUrl(path))
-          .replaceAll('import.meta.url', () => urlAtHome(file))
-          .replace(serviceUrl, (_, role) => `import.meta.resolve(\`./${role}.js\`)`);
+          .replace(programUrl, (_, path) => `new URL(${bundledUrl(join(dirname(file), path))})`)
+          .replace(serviceUrl, (_, role) => `import.meta.resolve(\`./${role}.js\`)`)
+          .replaceAll('import.meta.url', () => urlAtHome(file));
         // No line has moved, so the source map stays correct.
         return { code, map: null };
       },

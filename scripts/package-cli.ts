@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { buildConsole } from './build-console.ts';
 import { buildManual } from './build-manual.ts';
-import { commandPrograms, testkitPrograms } from './bundle-programs.ts';
+import { testkit } from './bundle-programs.ts';
 import { buildClient, clientEntries, clientIn } from './package-client.ts';
 import { buildCommand } from './package-command.ts';
 import { clientLibraries, copyLibraries } from './package-libraries.ts';
@@ -17,7 +17,7 @@ import { refuse } from './tools.ts';
 export async function buildCli(target: string): Promise<void> {
   await buildConsole();
   await buildManual();
-  await buildCommand(target, { ...commandPrograms, ...testkitPrograms });
+  await buildCommand(target, testkit);
   await buildClient(clientIn(target));
   await writeTestkitEntry(target);
   copyLibraries(clientLibraries, target);

@@ -27,6 +27,12 @@ const errorModules = [
   'tables/invalid-record',
 ];
 
+/** Node loads all parts of the client at once, and a few large files load faster than forty small ones. */
+const groups = [
+  { name: 'page-client', test: /client.src.page.page\.ts$/, priority: 1 },
+  { name: 'full-client', test: /client.src.(index|node.all-parts)\.ts$/ },
+];
+
 const transform = { target: 'es2022' };
 const commonJs: OutputOptions = {
   format: 'cjs',
@@ -49,6 +55,7 @@ export async function buildClient(target: string): Promise<void> {
     platform: 'node',
     external: '@opentelemetry/api',
     transform,
+    output: { codeSplitting: { groups } },
   };
   const external = /^@(bufbuild\/protobuf|opentelemetry\/api)\b/;
   const portable = ['root-web', ...clientEntries.filter((name) => name !== 'node')];
@@ -59,7 +66,7 @@ export async function buildClient(target: string): Promise<void> {
     transform,
   };
   await bundle(join(target, 'node'), forNode);
-  await bundle(join(target, 'cjs'), { ...forNode, output: commonJs });
+  await bundle(join(target, 'cjs'), { ...forNode, output: { ...forNode.output, ...commonJs } });
   await bundle(join(target, 'web'), forWeb);
   await bundleTypes(sourcesOf(['root-web', ...clientEntries]), join(target, 'types'), external);
 

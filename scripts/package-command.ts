@@ -6,7 +6,7 @@
  */
 import { cpSync, globSync } from 'node:fs';
 import { join } from 'node:path';
-import { bundlePrograms } from './bundle-programs.ts';
+import { bundleCommand } from './bundle-programs.ts';
 import { addons, copyLibraries } from './package-libraries.ts';
 import { writeFiles } from './package-manifest.ts';
 import { root } from './tools.ts';
@@ -22,9 +22,9 @@ exitOnOldNode();
 void import('./lib/fleetmq.js');
 `;
 
-/** The console and the manual must have been built. */
-export async function buildCommand(target: string, programs: Readonly<Record<string, string>>): Promise<void> {
-  await bundlePrograms(programs, join(target, 'lib'), target);
+/** The console and the manual must have been built. `others` are more programs for `lib/`. */
+export async function buildCommand(target: string, others: Readonly<Record<string, string>> = {}): Promise<void> {
+  await bundleCommand({ directory: join(target, 'lib'), home: target }, others);
   copyAssets(target);
   copyFromWorkspace(contractFiles, target);
   copyLibraries(addons, target);

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { buildConsole } from './build-console.ts';
 import { buildManual } from './build-manual.ts';
-import { commandPrograms, services } from './bundle-programs.ts';
+import { services } from './bundle-programs.ts';
 import { buildCommand, copyFromWorkspace } from './package-command.ts';
 import { copyLibraries, zstdAddon } from './package-libraries.ts';
 import { writeFiles } from './package-manifest.ts';
@@ -11,7 +11,7 @@ import { refuse } from './tools.ts';
 const target = resolve(process.argv[2] ?? refuse('package-image', 'usage: node scripts/package-image.ts DIRECTORY'));
 await buildConsole();
 await buildManual();
-await buildCommand(target, commandPrograms);
+await buildCommand(target);
 copyLibraries(zstdAddon, target);
 copyFromWorkspace(['LICENSE', 'deploy/*.{sh,mjs}'], target);
 writeFiles(target, { 'package.json': '{ "private": true, "type": "module" }\n' });

@@ -4,7 +4,7 @@
  */
 import { cpSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bundlePrograms, linkedClient, testkitPrograms } from './bundle-programs.ts';
+import { bundlePrograms, linkedClient, services, testkit } from './bundle-programs.ts';
 import { bundleTypes } from './bundle-types.ts';
 import { clientIn } from './package-client.ts';
 import { copyAssets } from './package-command.ts';
@@ -37,7 +37,7 @@ exports.connect = require(locateClient()).connect;
 
 /** Takes the entry files and the client from `cli`, which is the output of `buildCli`. */
 export async function buildTestkit(target: string, cli: string): Promise<void> {
-  await bundlePrograms(testkitPrograms, join(target, 'lib'), target);
+  await bundlePrograms({ ...services, ...testkit }, { directory: join(target, 'lib'), home: target });
   for (const name of globSync('testkit*', { cwd: cli })) cpSync(join(cli, name), join(target, name));
   copyAssets(target);
   for (const part of ['node', 'types'])
@@ -63,7 +63,7 @@ export async function buildTestkit(target: string, cli: string): Promise<void> {
 export async function writeTestkitEntry(target: string): Promise<void> {
   // The public types reach none of these libraries, but the modules that declare them do.
   const external = /^(@fleetmq\/client|@bufbuild|@connectrpc|zod|pino)\b/;
-  await bundleTypes({ testkit: testkitPrograms.testkit }, target, external);
+  await bundleTypes(testkit, target, external);
   const declarations = readFileSync(join(target, 'testkit.d.ts'), 'utf8');
   const linked = declarations.replaceAll(`"${nodeClient}"`, `"${linkedClient}"`);
   const names = Object.keys(await import('@fleetmq/testkit'));

@@ -1,51 +1,18 @@
-/**
- * Bundles the programs that tests start hundreds of times, which halves the CPU time of each start. `test-loader.mjs` runs a
- * bundle in place of its entry file. Each module keeps its own `import.meta`, so it still finds its addons, workers and assets.
- */
-import { readFile } from 'node:fs/promises';
+/** Makes the programs that tests start hundreds of times run from their bundles, as they do for users. */
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { build, type Plugin } from 'esbuild';
-import { root } from './tools.ts';
+import { buildPrograms } from './build-programs.ts';
+import { commandAndServers } from './bundle-programs.ts';
+import { writeFiles } from './package-manifest.ts';
+import { programsDirectory } from './workspace.ts';
 
-const programs = [
-  'services/broker/src/main.ts',
-  'services/controller/src/main.ts',
-  'services/gateway/src/main.ts',
-  'apps/cli/src/main.ts',
-  'apps/cli/src/server/main.ts',
-];
-
-const prelude = `import { createRequire as $createRequire } from 'node:module';
-import { pathToFileURL as $pathToFileURL } from 'node:url';
-const require = $createRequire(import.meta.url);
-const $importMeta = (url) => ({ url, resolve: (name) => $pathToFileURL($createRequire(url).resolve(name)).href });`;
-
-const keepLocations: Plugin = {
-  name: 'keep-locations',
-  setup(bundler) {
-    bundler.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-      const meta = `$importMeta(${JSON.stringify(pathToFileURL(path))})`;
-      return { loader: 'ts', contents: (await readFile(path, 'utf8')).replaceAll('import.meta', () => meta) };
-    });
-  },
-};
-
-/** Writes each bundle to the path in `directory` that its entry file has in the workspace. */
-export async function bundlePrograms(directory: string): Promise<void> {
-  await build({
-    absWorkingDir: root,
-    entryPoints: programs,
-    outbase: root,
-    outdir: directory,
-    outExtension: { '.js': '.ts' },
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    keepNames: true,
-    banner: { js: prelude },
-    plugins: [keepLocations],
-    logLevel: 'error',
-  });
+/** Writes the module that `test-loader.mjs` runs in place of each entry file, at that file's path below `directory`. */
+export async function useBundles(directory: string): Promise<void> {
+  await buildPrograms();
+  for (const [name, source] of Object.entries(commandAndServers)) {
+    const bundle = pathToFileURL(join(programsDirectory, `${name}.js`));
+    writeFiles(directory, { [source]: `import ${JSON.stringify(bundle)};\n` });
+  }
 }
 
 /** The flag that makes a process load `test-loader.mjs`, with the bundles in `directory`. */

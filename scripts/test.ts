@@ -14,7 +14,7 @@ import { text } from 'node:stream/consumers';
 import type { EventData } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { parseArgs } from 'node:util';
-import { bundlePrograms, loaderFlag } from './test-bundles.ts';
+import { loaderFlag, useBundles } from './test-bundles.ts';
 import { formatSlowest, recordDurations } from './test-durations.ts';
 import { preparations, prepare } from './test-preparation.ts';
 import { type FileResult, runTestFiles } from './test-run.ts';
@@ -87,7 +87,7 @@ async function prepareAll(): Promise<string[]> {
 async function runAll(): Promise<FileResult[]> {
   using scratch = scratchDirectory('fleetmq-test-run-');
   const isWholeTier = filters.length === 0 && !flags.unit;
-  if (isWholeTier || flags.extended || flags.full || flags.all) await bundlePrograms(scratch.path);
+  if (isWholeTier || flags.extended || flags.full || flags.all) await useBundles(scratch.path);
   // The limit only ends a hang. A long test can need minutes of CPU time, for which the others compete.
   const timeoutMs = selected.some((file) => tierOf(file) === 'full') ? 1_800_000 : 450_000;
   const options = { timeoutMs, loader: loaderFlag(scratch.path), isStrict: flags.strict === true, onFailure, onEnd };

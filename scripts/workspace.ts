@@ -1,5 +1,5 @@
 /**
- * Installs the workspace's dependencies and builds the console, each only if its inputs have changed. It runs before anything
+ * Installs the workspace's dependencies and builds the console and the programs, each only if its inputs have changed. It runs before anything
  * is installed, so it imports only Node's own modules. It needs npm and a package registry, and writes only to `node_modules`
  * and `dist` directories.
  */
@@ -18,8 +18,17 @@ const stampPath = join(root, 'node_modules', '.fleetmq-setup-stamp');
 /** One of the links to the tools, which shows whether they are installed. */
 const toolLink = join(root, 'node_modules', 'typescript');
 
+/** The bundles of the command and the servers, which start several times faster than the sources. */
+export const programsDirectory: string = join(root, 'apps', 'cli', 'dist', 'programs');
+
 /** Everything else works without these, so their builds may fail. */
-type Part = 'console' | 'manual';
+type Part = 'console' | 'manual' | 'programs';
+
+/** The list of the files that the last build of the part read. */
+export function inputsFileOf(part: Part): string {
+  const owner = part === 'programs' ? 'apps/cli' : 'services/gateway';
+  return join(root, owner, 'dist', `${part}-inputs.json`);
+}
 
 /** Runs the program that the command line names as this process's main module, so that signals and exit codes are its own. */
 export async function runProgram(): Promise<void> {
@@ -30,17 +39,25 @@ export async function runProgram(): Promise<void> {
   }
   // The demo is often the first command, so it leaves the download of NestJS to the next one.
   await setUp(program === 'apps/demo/src/main.ts' ? ['--filter=!@fleetmq/nestjs'] : []);
-  if (program === 'apps/cli/src/main.ts') refreshManualInBackground();
+  const main = resolve(program) === join(root, 'apps', 'cli', 'src', 'main.ts') ? prepareCommand() : undefined;
   // With the compile cache, a command starts in two thirds of the time. Child processes inherit the variable.
   process.env['NODE_COMPILE_CACHE'] ??= join(root, 'node_modules', '.cache', 'compiled');
   module.enableCompileCache();
-  process.argv.splice(1, 2, resolve(program));
+  process.argv.splice(1, 2, main ?? resolve(program));
   module.runMain();
+}
+
+/** Returns the command's bundle, unless it cannot be built. */
+function prepareCommand(): string | undefined {
+  refreshManualInBackground();
+  const isBuilt = isCurrent('programs') || build('programs');
+  return isBuilt ? join(programsDirectory, 'fleetmq.js') : undefined;
 }
 
 export async function setUpAll(): Promise<void> {
   await setUp();
   if (!isCurrent('manual')) build('manual');
+  if (!isCurrent('programs')) build('programs');
   if (process.argv.includes('--zstd-addon')) buildZstdAddon();
   process.stderr.write('setup: everything is installed\n');
 }
@@ -51,11 +68,13 @@ export async function setUp(filters: readonly string[] = []): Promise<void> {
   if (!isCurrent('console')) build('console');
 }
 
-function build(part: Part): void {
+/** Returns whether the build has succeeded. */
+function build(part: Part): boolean {
   const { status } = spawnSync(process.execPath, [join(root, 'scripts', `build-${part}.ts`)], {
     stdio: ['ignore', 2, 2],
   });
   if (status !== 0) process.stderr.write(`setup: the ${part} could not be built; continuing without rebuilding it\n`);
+  return status === 0;
 }
 
 /** A gateway reads the manual only when it is first requested, so no command has to wait for this build. */
@@ -69,7 +88,7 @@ function refreshManualInBackground(): void {
 
 /** Compares the files that the last build of the part read with the time of that build. */
 function isCurrent(part: Part): boolean {
-  const list = join(root, 'services', 'gateway', 'dist', `${part}-inputs.json`);
+  const list = inputsFileOf(part);
   const changedAt = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Number.NaN;
   const builtAt = changedAt(list);
   return (
