@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { flushCompileCache } from 'node:module';
 import { totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { peekStatedLimit, startupEnvironment, startupNodeFlags, stateMemoryLimit } from '@fleetmq/shared/node';
@@ -50,6 +51,8 @@ export async function server(
   if (process.execve === undefined) {
     throw new UsageError('fleetmq server does not run on this system: use the container image, or fleetmq dev');
   }
+  // Node writes the cache at exit, which a replaced process never reaches.
+  flushCompileCache();
   process.execve(process.execPath, [process.execPath, ...args], variables);
 }
 

@@ -9,6 +9,7 @@
  * Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 port in use, 128 + n for a second signal n. Supervisors do not
  * retry code 2, so an INVALID_CONFIG that can pass without a change to the settings must be `retriable` (refusal-code.ts).
  */
+import { flushCompileCache } from 'node:module';
 import { constants } from 'node:os';
 import * as querystring from 'node:querystring';
 import { isatty } from 'node:tty';
@@ -150,6 +151,8 @@ export async function runService<Schema extends ConfigSchema, Service extends As
       if (fields !== undefined && terminal !== process.stdout) process.stdout.write(`${JSON.stringify(line)}\n`);
       if (display) terminal?.write(display.summary(service));
       state.isReady = true;
+      // Node would write the cache only at a clean exit.
+      flushCompileCache();
       const checkOpenFiles = openFilesWatch(logger);
       setInterval(checkOpenFiles, OPEN_FILES_CHECK_MS).unref();
       void checkOpenFiles();
