@@ -8,7 +8,7 @@ import { tableCrc } from '@fleetmq/shared';
 import type { TranscodingPorts } from './batch-layout.ts';
 
 const castagnoliPolynomial = 0x82f63b78;
-const crc32c = loadCrc32c();
+let crc32c: TranscodingPorts['crc32c'] | undefined;
 
 /** Node 26.8 lacks `zlib.crc32c`, so a slower one in JavaScript replaces an addon that does not load. */
 function loadCrc32c(): TranscodingPorts['crc32c'] {
@@ -21,7 +21,10 @@ function loadCrc32c(): TranscodingPorts['crc32c'] {
 
 export const nodeTranscoding: Omit<TranscodingPorts, 'checksum'> = {
   codecs: nodeCodecs,
-  crc32c: (bytes) => crc32c(bytes),
+  crc32c(bytes) {
+    crc32c ??= loadCrc32c();
+    return crc32c(bytes);
+  },
   async gunzip(bytes, maxOutputLength) {
     try {
       return await promisify<Uint8Array, ZlibOptions, Buffer>(gunzip)(bytes, { maxOutputLength });

@@ -30,7 +30,7 @@ export interface Codec {
    */
   checkPortable?(bytes: Uint8Array): void;
   /** Does the same work on another thread. It is absent where no other thread is available, as in browsers. */
-  readonly background?: BackgroundCodec;
+  readonly background?: BackgroundCodec | undefined;
 }
 
 /**

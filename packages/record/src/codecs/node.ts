@@ -198,13 +198,29 @@ function loadAddon<Addon>(name: string): Addon | undefined {
   }
 }
 
-const lz4Addon = loadAddon<typeof import('lz4-napi')>('lz4-napi');
-const snappyAddon = loadAddon<typeof import('snappy')>('snappy');
+/** Loading an addon costs time and memory, and most processes never use this codec. */
+function onFirstUse<Addon>(name: string, codecBy: (addon: Addon) => Codec, portable: Codec): Codec {
+  let chosen: Codec | undefined;
+  const choose = (): Codec => {
+    const addon = loadAddon<Addon>(name);
+    return addon === undefined ? portable : codecBy(addon);
+  };
+  const codec = (): Codec => (chosen ??= choose());
+  return {
+    ...portable,
+    compress: (bytes) => codec().compress(bytes),
+    decompress: (bytes, maxOutputBytes) => codec().decompress(bytes, maxOutputBytes),
+    get background() {
+      return codec().background;
+    },
+  };
+}
+
+export const lz4: Codec = onFirstUse('lz4-napi', lz4By, web.lz4);
+
+export const snappy: Codec = onFirstUse('snappy', snappyBy, web.snappy);
+
 const zstdAddon = loadAddon<typeof import('zstd-napi')>('zstd-napi');
-
-export const lz4: Codec = lz4Addon === undefined ? web.lz4 : lz4By(lz4Addon);
-
-export const snappy: Codec = snappyAddon === undefined ? web.snappy : snappyBy(snappyAddon);
 
 /** The zstd implementation in use, which is logged at startup. */
 export const zstdImplementation: 'zstd-napi' | 'node:zlib' = zstdAddon === undefined ? 'node:zlib' : 'zstd-napi';

@@ -29,11 +29,13 @@ function loadAddon(): typeof import('@node-rs/crc32') | undefined {
 
 // A named import would fail before `connect()` can explain that this Node is too old.
 const crc32ByZlib = zlib.crc32;
-const crc32OfLong = loadAddon()?.crc32 ?? crc32ByZlib;
+let crc32OfLong: ((bytes: Uint8Array, seed: number) => number) | undefined;
 
 export const nodeChecksum: Checksum = {
   crc32(bytes, seed = 0) {
     if (bytes.length <= onHeapBytesMax) return tableChecksum.crc32(bytes, seed);
-    return bytes.length < longBytes ? crc32ByZlib(bytes, seed) : crc32OfLong(bytes, seed);
+    if (bytes.length < longBytes) return crc32ByZlib(bytes, seed);
+    crc32OfLong ??= loadAddon()?.crc32 ?? crc32ByZlib;
+    return crc32OfLong(bytes, seed);
   },
 };
