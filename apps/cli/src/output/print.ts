@@ -5,7 +5,6 @@
  * If the reader closes the pipe, these functions return false instead of throwing, so the command still ends with its own exit code.
  */
 import { type DescMessage, type MessageShape, toJson } from '@bufbuild/protobuf';
-import stringWidth from 'string-width';
 import { isPipeError, type Terminal, write } from '../terminal.ts';
 import { escapeJson, escapeText } from './escape.ts';
 
@@ -18,8 +17,11 @@ export interface Column<Row> {
   readonly align?: 'left' | 'right';
 }
 
+/** The columns of a table. The first cell of each is its title. */
+type Table = readonly { readonly cells: readonly string[]; readonly align: Column<never>['align'] }[];
+
 /** One line of text, or a table. */
-export type Block = string | { readonly header: string; readonly rows: readonly string[] };
+export type Block = string | Table;
 
 /** Prints a list. `toPlain` returns the JSON form of a row. */
 export function printRows<Row>(
@@ -38,7 +40,7 @@ export function printRows<Row>(
 }
 
 /** Prints one result: `plain` as JSON, or the lines and tables that `toText` returns. */
-export function printOne(
+export async function printOne(
   terminal: Terminal,
   format: OutputFormat,
   plain: unknown,
@@ -46,17 +48,33 @@ export function printOne(
 ): Promise<boolean> {
   if (format !== 'table') return print(terminal, [stringify(plain, format === 'json' ? 2 : undefined)]);
   const bold = (text: string): string => (terminal.hasColour ? `\x1b[1m${text}\x1b[22m` : text);
-  const lines = toText().flatMap((block) =>
-    typeof block === 'string' ? [escapeText(block)] : [bold(block.header), ...block.rows],
-  );
+  const blocks = toText();
+  const widthOf = await widthFunctionFor(blocks.filter((block) => typeof block !== 'string'));
+  const lines = blocks.flatMap((block) => {
+    if (typeof block === 'string') return [escapeText(block)];
+    const [header = '', ...rows] = layOut(block, widthOf);
+    return [bold(header), ...rows];
+  });
   return print(terminal, lines);
 }
 
-/** Lays out columns without borders, as kubectl does. */
 export function table<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): Block {
-  const padded = columns.map(({ title, value, align }) => {
-    const cells = [title, ...rows.map((row) => escapeText(String(value(row))))];
-    const widths = cells.map((cell) => stringWidth(cell));
+  return columns.map(({ title, value, align }) => ({
+    cells: [title, ...rows.map((row) => escapeText(String(value(row))))],
+    align,
+  }));
+}
+
+/** Loading the library's Unicode tables would take a tenth of a command's time, so plain ASCII does without them. */
+async function widthFunctionFor(tables: readonly Table[]): Promise<(text: string) => number> {
+  const isAscii = tables.flat().every(({ cells }) => cells.every((cell) => /^[ -~]*$/.test(cell)));
+  return isAscii ? (text) => text.length : (await import('string-width')).default;
+}
+
+/** Lays out columns without borders, as kubectl does. */
+function layOut(columns: Table, widthOf: (text: string) => number): string[] {
+  const padded = columns.map(({ cells, align }) => {
+    const widths = cells.map((cell) => widthOf(cell));
     const widest = widths.reduce((a, b) => Math.max(a, b));
     return cells.map((cell, index) => {
       const padding = ' '.repeat(widest - (widths[index] as number));
@@ -68,7 +86,7 @@ export function table<Row>(rows: readonly Row[], columns: readonly Column<Row>[]
       .map((cells) => cells[index])
       .join('  ')
       .trimEnd();
-  return { header: lineAt(0), rows: rows.map((_, index) => lineAt(index + 1)) };
+  return Array.from(padded[0]?.keys() ?? [], lineAt);
 }
 
 /** The proto3 JSON form of a message. */
