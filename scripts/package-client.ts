@@ -27,10 +27,10 @@ const errorModules = [
   'tables/invalid-record',
 ];
 
-/** Node loads all parts of the client at once, and a few large files load faster than forty small ones. */
+/** Node loads a few large files faster than forty small ones. The parts that load on first use keep their own files. */
 const groups = [
   { name: 'page-client', test: /client.src.page.page\.ts$/, priority: 1 },
-  { name: 'full-client', test: /client.src.(index|node.all-parts)\.ts$/ },
+  { name: 'full-client', test: /client.src.(index|node.initial-parts)\.ts$/ },
 ];
 
 const transform = { target: 'es2022' };

@@ -10,11 +10,11 @@ import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { oldNodeMessage } from '@fleetmq/shared/supported-node';
 import { Client, whenReached } from './client.ts';
 import { checkConnectOptions } from './client-options.ts';
-import { allParts } from './node/all-parts.ts';
 import { explainClosed } from './node/closed-calls.ts';
 import { ClusterGuard } from './node/cluster-guard.ts';
 import { DiscoveredGateways } from './node/discovered-gateways.ts';
 import { DownGateways } from './node/down-gateways.ts';
+import { initialParts } from './node/initial-parts.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
 import { checkTls, tlsRule } from './node/tls-options.ts';
@@ -115,7 +115,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     codecs: nodeCodecs,
     checksum: nodeChecksum,
     later: setImmediate,
-    parts: allParts,
+    parts: initialParts,
   });
   if (ping) await whenReached(client, { timeoutMs, signal });
   const learned = discoverGateways ? discovered?.follow(client.admin) : undefined;

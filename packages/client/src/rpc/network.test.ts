@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { create } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
 import { Client } from '../client.ts';
-import { allParts } from '../node/all-parts.ts';
+import { allParts } from '../testing/all-parts.ts';
 import { TestTime } from '../testing/test-time.ts';
 import { createChannelPool } from './channel.ts';
 

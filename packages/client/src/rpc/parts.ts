@@ -1,6 +1,6 @@
 /**
  * Loads the parts of the client that a simple consumer does not need, each when it is first used, so that a bundler can put
- * them in separate files. Node supplies them all at once (`node/all-parts.ts`), and never waits for one.
+ * them in separate files. Node supplies the most common ones from the start (`node/initial-parts.ts`).
  *
  * Public classes and the checks that throw synchronously stay outside the parts. Code outside may import only types
  * from a part, because bundlers split by file: even an enum would bring all the descriptors of its `.proto` file.
@@ -15,7 +15,7 @@ import type { ClientPorts } from './ports.ts';
 import { withDeadline, withRetries } from './retry.ts';
 
 type PartName = 'admin' | 'auth' | 'consumer' | 'history' | 'live' | 'load' | 'producer' | 'query' | 'queue' | 'table';
-export type LoadedParts = Record<PartName, object>;
+export type LoadedParts = Partial<Record<PartName, object>>;
 
 export interface Part<Code extends object> {
   readonly name: PartName;
@@ -26,7 +26,7 @@ export interface Part<Code extends object> {
 type Ping = (bounds: CallBounds) => Promise<unknown>;
 
 export class Parts {
-  readonly #loaded: Partial<LoadedParts>;
+  readonly #loaded: LoadedParts;
   readonly #ports: ClientPorts;
   readonly #ping: Ping | undefined;
   readonly #timeoutMs: number;

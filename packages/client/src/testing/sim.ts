@@ -9,7 +9,7 @@ import type { LaneTransport } from '@fleetmq/rpc/client';
 import type { Checksum } from '@fleetmq/shared';
 import { Client } from '../client.ts';
 import type { ClientOptions } from '../client-options.ts';
-import { allParts } from '../node/all-parts.ts';
+import { allParts } from './all-parts.ts';
 import { laneChannel } from '../node/lane-channel.ts';
 import type { ProducerPorts } from '../producer/deps.ts';
 import { type Channel, type ChannelPool, createChannelPool } from '../rpc/channel.ts';

@@ -1,7 +1,7 @@
 /** A gateway whose streams a test writes by hand, on virtual time. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
-import { allParts } from '../../node/all-parts.ts';
+import { allParts } from '../../testing/all-parts.ts';
 import { Parts } from '../../rpc/parts.ts';
 import { TestTime } from '../../testing/test-time.ts';
 import { EventFeed } from '../events.ts';

@@ -1,4 +1,4 @@
-/** The code of all parts, for platforms that have nothing to download. */
+/** The code of all parts, for tests and simulations in which no call may wait for an import. */
 import * as admin from '../admin/part.ts';
 import * as auth from '../auth/part.ts';
 import * as consumer from '../consumer/part.ts';
