@@ -7,7 +7,7 @@
  * - `new URL('./child.ts', import.meta.url)` and a service's `main` name another program, which is bundled too.
  * - Any other use keeps its path in the workspace, below a `home` directory that has the assets and addons.
  */
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import type { BuildOptions, Plugin } from 'rolldown';
 import { bundle } from './bundle.ts';
 import { root } from './tools.ts';
@@ -117,10 +117,12 @@ function relocate({ directory, home }: Destination): Plugin {
     transform: {
       filter: { id: /\.ts$/, code: 'import.meta' },
       handler(source, file) {
-        const bundledUrl = (id: string): string =>
-          names.has(id)
-            ? `import.meta.resolve('./${names.get(id)}.js')`
-            : `import.meta.ROLLDOWN_FILE_URL_${this.emitFile({ type: 'chunk', id })}`;
+        const bundledUrl = (id: string): string => {
+          if (names.has(id)) return `import.meta.resolve('./${names.get(id)}.js')`;
+          // The name has no hash, so that a running server still finds its workers after its files have been upgraded.
+          const fileName = `${relative(root, id).split(sep)[1]}-${basename(id, '.ts')}.js`;
+          return `import.meta.ROLLDOWN_FILE_URL_${this.emitFile({ type: 'chunk', id, fileName })}`;
+        };
         const code = source
           .replace(programUrl, (_, path) => `new URL(${bundledUrl(join(dirname(file), path))})`)
           .replace(serviceUrl, (_, role) => `import.meta.resolve(\`./${role}.js\`)`)
