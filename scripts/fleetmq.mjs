@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The `fleetmq` command of the root package. It runs the sources in a clone, and the output of git-install.ts elsewhere. */
+/** The `fleetmq` command of the root package. It runs the workspace's command in a clone, and the output of git-install.ts elsewhere. */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 

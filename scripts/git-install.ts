@@ -1,7 +1,7 @@
 /**
  * Makes `npm install git+URL` work. npm clones the repository, runs this script through prepare.mjs, and installs
- * the `files` of the root package.json. Node does not run TypeScript under node_modules, so this script builds the CLI, the
- * client and the test kit, and installs them with their dependencies into dist/cli.
+ * the `files` of the root package.json. Node does not run TypeScript under node_modules, so this script bundles the CLI, the
+ * client and the test kit into dist/cli.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempDisposableSync, realpathSync, unlinkSync } from 'node:fs';

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The installed `fleetmq` command. It loads the program only after the check, because an old Node cannot parse the program. */
+/** The workspace's `fleetmq` command. It loads the program only after the check, because an old Node cannot parse the program. */
 import { exitOnOldNode } from '@fleetmq/shared/supported-node';
 
 exitOnOldNode();
