@@ -3,9 +3,9 @@
 FROM node:26.15.1-bookworm-slim AS build
 WORKDIR /source
 RUN npm install --global --silent pnpm@12.32.0
-# The downloads, and the build of the zstd addon, stay cached until the lock file changes.
+# This only fills pnpm's store, so the downloads stay cached until the lock file changes.
 COPY pnpm-workspace.yaml pnpm-lock.yaml ./
-RUN pnpm fetch --prod
+RUN pnpm fetch --prod --ignore-scripts && rm -r node_modules
 COPY . .
 RUN npm pkg delete scripts.prepare && CI=1 pnpm install --offline --prod --frozen-lockfile \
       --filter @fleetmq/scripts --filter-prod @fleetmq/cli... --filter-prod @fleetmq/console...
