@@ -8,10 +8,10 @@ import { lz4 } from '@fleetmq/record/codecs/node';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { Client } from '../client.ts';
-import { allParts } from './all-parts.ts';
 import { createChannelPool } from '../rpc/channel.ts';
 import { createConnectChannel } from '../rpc/connect-channel.ts';
 import { ambientPorts, type ClientPorts } from '../rpc/ports.ts';
+import { allParts } from './all-parts.ts';
 
 export interface Job {
   readonly bytes: number;

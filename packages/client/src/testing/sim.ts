@@ -9,7 +9,6 @@ import type { LaneTransport } from '@fleetmq/rpc/client';
 import type { Checksum } from '@fleetmq/shared';
 import { Client } from '../client.ts';
 import type { ClientOptions } from '../client-options.ts';
-import { allParts } from './all-parts.ts';
 import { laneChannel } from '../node/lane-channel.ts';
 import type { ProducerPorts } from '../producer/deps.ts';
 import { type Channel, type ChannelPool, createChannelPool } from '../rpc/channel.ts';
@@ -17,6 +16,7 @@ import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { handlersOf, intercept } from '../rpc/interceptor.ts';
 import { type Entrance, Metadata } from '../rpc/metadata.ts';
 import { StreamSharing } from '../rpc/stream-sharing.ts';
+import { allParts } from './all-parts.ts';
 
 export interface SimClientParts {
   readonly entrance: Entrance;

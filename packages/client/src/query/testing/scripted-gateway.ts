@@ -1,8 +1,8 @@
 /** A gateway whose streams a test writes by hand, on virtual time. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
-import { allParts } from '../../testing/all-parts.ts';
 import { Parts } from '../../rpc/parts.ts';
+import { allParts } from '../../testing/all-parts.ts';
 import { TestTime } from '../../testing/test-time.ts';
 import { EventFeed } from '../events.ts';
 import { Query } from '../query.ts';
