@@ -65,7 +65,10 @@ export async function bundlePrograms(
   return sources.map((path) => relative(root, path));
 }
 
-/** The cache covers only the modules that are loaded after the call, so each `main.ts` gets a small module in front of it. */
+/**
+ * The cache covers only the modules that are loaded after the call, so each `main.ts` gets a small module in front of it. Node's
+ * default directory is below /tmp, where another user could plant code, so the cache is in the user's own directory.
+ */
 const enableCompileCache: Plugin = {
   name: 'enable-compile-cache',
   resolveId: {
@@ -75,7 +78,9 @@ const enableCompileCache: Plugin = {
   load: {
     filter: { id: /^\0start:/ },
     handler: (id) => `import { enableCompileCache } from 'node:module';
-      enableCompileCache();
+      const { NODE_COMPILE_CACHE, XDG_CACHE_HOME, HOME } = process.env;
+      const caches = XDG_CACHE_HOME || (HOME && HOME + '/.cache');
+      if (caches && !NODE_COMPILE_CACHE) enableCompileCache(caches + '/fleetmq/compiled');
       await import(${JSON.stringify(id.slice('\0start:'.length))});`,
   },
 };
