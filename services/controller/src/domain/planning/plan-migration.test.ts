@@ -18,7 +18,7 @@ function clusterAt(level, configs) {
   return machine;
 }
 
-test('however it is interrupted, the migration ends, and no topic ever changes how it expires', () => {
+test('however it is interrupted, the migration ends, and no topic ever changes how it expires', async () => {
   const policy = fc.constantFrom('delete', 'compact', 'compact,delete');
   const topics = fc.array(fc.record({ policy, isMarked: fc.boolean() }), { maxLength: 6 });
   const property = fc.property(fc.integer({ min: 5, max: 23 }), topics, fc.nat(), (level, all, choice) => {
@@ -41,7 +41,7 @@ test('however it is interrupted, the migration ends, and no topic ever changes h
     }
     assert.ok(image.topics().every(({ config }) => !config.has(segmentMarker[0])));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('it waits for each broker that last registered with an older release', () => {
