@@ -80,7 +80,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     createToken: retried,
     revokeTokens: retried,
     watch: retried,
-    updateWatch: safe,
+    updateWatch: retried,
     history: retried,
     getJob: retried,
     cancelJob: retried,
