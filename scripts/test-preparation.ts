@@ -34,7 +34,7 @@ export const preparations: readonly Preparation[] = [
   {
     name: 'npm archives',
     neededBy:
-      /^test\/(install\/(archives|client|declarations|global|managers|nestjs(-versions)?|nextjs|outbox-recipes|readme|release|vendored)|shop\/(cluster|growth|memory|server))\./,
+      /^test\/(install\/(archives|client|declarations|global|image|managers|nestjs(-versions)?|nextjs|outbox-recipes|readme|release|vendored)|shop\/(cluster|growth|memory|server))\./,
     program: 'test/install/testing/prepare.ts',
   },
   {

@@ -9,7 +9,7 @@ const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src
 /** What `.ci/run` adds to `npm test`, as directories or as files without `.test.ts`. This list outranks the next one. */
 export const extendedTests: readonly string[] = [
   // The stored data of every release, and today's nodes and clients with the last one.
-  'test/releases/{backups,changed,expiry,invited,large,load-checkpoints,migration,parked,pruned,releases,restored,rewritten,secured,servers,spilled,stored-formats,with-store}',
+  'test/releases/{backups,changed,expiry,interrupted,invited,large,load-checkpoints,migration,parked,pruned,releases,restored,rewritten,secured,servers,spilled,stored-formats,with-store}',
   'test/releases/{previous-release,upgrade}',
   // The end-to-end tests that ARCHITECTURE.md's table of features names, unless `npm test` has them.
   'test/client/proxy-outages',
