@@ -76,6 +76,7 @@ test('an added feed has the permissions and limits of its Watch, and a removed o
   for (const index of [1, 5, 6, 0, 4]) await say(`ann/${index}`, 'hello');
   await Promise.all([0, 4, 6].map((index) => stream.sees(`${index} hello`)));
   assert.deepEqual(stream.seen.sort(), ['0 hello', '4 hello', '6 hello', '6 started']);
+  await assert.rejects(stream.update({ add: [feedOf('ann/7')] }), /first_index is 0, expected 7/);
   await assert.rejects(stream.update({ firstIndex: 8, add: [feedOf('ann/8')] }), /first_index is 8, expected 7/);
 
   await stream.update({ remove: [0, 4, 6] });

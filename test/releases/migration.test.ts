@@ -29,8 +29,9 @@ test('the migration lists what it would activate and delete, and changes nothing
   const message =
     'the data is at metadata.version 12, and this release must migrate it to 24. That would activate ACLs that were stored but ' +
     'ignored: allow "User:CN=billing,O=Example" to READ topic "events", allow "User:builder" to CREATE the cluster. It would ' +
-    'also delete erased records, overwritten and deleted rows, and finished jobs from the disks and the backup by a deadline, ' +
-    'in these topics: inheriting, profiles. To allow that permanently, start every controller or server once with data.confirm-migration';
+    'also remove the last copies of what is already deleted (erased records, replaced rows and finished jobs) from the disks and ' +
+    'the backup by a deadline, in these topics: inheriting, profiles. To allow that, start every controller or server once with ' +
+    `data.confirm-migration (see "The migration" in the manual's Upgrades)`;
   const folder = join(directory.path, 'data');
   for (let attempt = 0; attempt < 2; attempt++)
     await assert.rejects(start(folder, {}), { code: 'INVALID_CONFIG', message });

@@ -112,7 +112,7 @@ async function reachVersion(options: MetadataRoutesOptions, version: number, con
   const timer = timers.after(waitMs, () => {
     const text =
       image.version === 0
-        ? 'this server has no metadata yet: try again, or check that it can reach a majority of the controllers'
+        ? 'this server has no metadata yet: try again, or see its log for the reason, such as a lost majority of the controllers or an unfinished migration'
         : `this server's metadata is at version ${image.version} and has not reached ${version}: try again`;
     late.abort(new DomainError('NOT_AVAILABLE', text));
   });

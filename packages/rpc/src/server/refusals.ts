@@ -38,9 +38,8 @@ export function refuse(status: number, error: DomainError, request: Request, res
 
 function wrongType(method: DescMethod, type = 'none'): string {
   const what = `${method.name} does not accept the content-type "${type}"`;
+  if (method.methodKind !== 'unary')
+    return `${what}: it is a stream, which needs a generated client, buf curl or grpcurl`;
   if (isForPlainHttp(method)) return `${what}: for JSON send content-type: application/json (curl --json)`;
-  if (method.methodKind === 'unary') {
-    return `${what}: for JSON send content-type: application/json and connect-protocol-version: 1`;
-  }
-  return `${what}: it is a stream, which needs a generated client, buf curl or grpcurl`;
+  return `${what}: for JSON send content-type: application/json and connect-protocol-version: 1`;
 }

@@ -60,9 +60,9 @@ export function migrationEffects(view: MetadataView): string[] {
   if (rules.length > 0) effects.push(`activate ACLs that were stored but ignored: ${listOf(rules.map(describeRule))}`);
   const topics = level < removalLevel ? view.topics().filter((topic) => hasRemovedData(view, topic)) : [];
   if (topics.length > 0) {
-    const what = 'erased records, overwritten and deleted rows, and finished jobs';
+    const what = 'the last copies of what is already deleted (erased records, replaced rows and finished jobs)';
     const names = listOf(topics.map(({ name }) => name));
-    effects.push(`delete ${what} from the disks and the backup by a deadline, in these topics: ${names}`);
+    effects.push(`remove ${what} from the disks and the backup by a deadline, in these topics: ${names}`);
   }
   return effects;
 }

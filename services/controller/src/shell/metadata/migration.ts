@@ -80,7 +80,7 @@ export class Migration implements AsyncDisposable {
     if (awaited.length > 0) return this.#reportAwaited(awaited);
 
     const commands = planMigrationStep(image);
-    logger.info({ audit: true, level, effects }, `migrating the metadata to level ${servedLevel.level}`);
+    logger.info({ audit: true, fromLevel: level, effects }, `migrating the metadata to level ${servedLevel.level}`);
     await mapConcurrently(commands, commandsPerTaskMax, (command) => proposals.propose(command, signal));
     if (hasLevel(stateMachine.image.cluster.features, servedLevel)) logger.info({ audit: true }, 'metadata migrated');
   }
@@ -88,7 +88,8 @@ export class Migration implements AsyncDisposable {
   #refuse(level: number, effects: readonly string[]): void {
     this.#isOver = true;
     const need = `the data is at ${servedLevel.name} ${level}, and this release must migrate it to ${servedLevel.level}`;
-    const consent = 'To allow that permanently, start every controller or server once with data.confirm-migration';
+    const consent =
+      'To allow that, start every controller or server once with data.confirm-migration (see "The migration" in the manual\'s Upgrades)';
     const message = `${need}. That would ${effects.join('. It would also ')}. ${consent}`;
     this.#options.onNeedsConsent(new DomainError('INVALID_CONFIG', message));
   }

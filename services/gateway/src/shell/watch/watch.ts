@@ -101,7 +101,8 @@ class WatchCall {
   update(change: WatchChange): void {
     const { feeds, firstIndex, removed } = change;
     const { count } = this.stream;
-    const isRetry = firstIndex + feeds.length <= count;
+    // An unset first_index is 0, which no earlier update can have had.
+    const isRetry = firstIndex >= this.#params.feeds.length && firstIndex + feeds.length <= count;
     if (feeds.length > 0 && !isRetry) {
       if (firstIndex !== count) throw invalid(`first_index is ${firstIndex}, expected ${count}`);
       this.#checkLimits(change);
