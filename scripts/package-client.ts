@@ -60,7 +60,7 @@ export async function buildClient(target: string): Promise<void> {
   const external = /^@(bufbuild\/protobuf|opentelemetry\/api)\b/;
   const portable = ['root-web', ...clientEntries.filter((name) => name !== 'node')];
   const forWeb: BuildOptions = {
-    input: sourcesOf([...portable, ...errorModules]),
+    input: sourcesOf([...portable.filter((name) => name !== 'page'), ...errorModules]),
     platform: 'browser',
     external,
     transform,
@@ -68,6 +68,8 @@ export async function buildClient(target: string): Promise<void> {
   await bundle(join(target, 'node'), forNode);
   await bundle(join(target, 'cjs'), { ...forNode, output: { ...forNode.output, ...commonJs } });
   await bundle(join(target, 'web'), forWeb);
+  // In files that it shared with the full client, the page's client would bring code that not every bundler drops.
+  await bundle(join(target, 'web'), { input: sourcesOf(['page']), platform: 'browser', transform });
   await bundleTypes(sourcesOf(['root-web', ...clientEntries]), join(target, 'types'), external);
 
   const exportOf = (name: string, nodeName = name): object => {

@@ -21,7 +21,9 @@ function translate(manager: string, command: string): string {
   const setup = `export PATH="${directoryOf(manager)}/node_modules/.bin:$PATH" YARN_CACHE_FOLDER="$PWD/yarn";`;
   return (
     setup +
-    command.replace(/^npm install( --global)?/, (_, isGlobal) => (isGlobal ? globalInstalls[tool] : `${tool} add`))
+    command
+      .replace('--save-dev', '-D')
+      .replace(/^npm install( --global)?/, (_, isGlobal) => (isGlobal ? globalInstalls[tool] : `${tool} add`))
   );
 }
 
