@@ -172,7 +172,10 @@ test('a job is followed to its result, its death or its cancellation', async () 
 
 test('jobs get priorities and their own options, and their progress and completions are shown', async () => {
   await queue('create', 'videos', '--keep-dead', '7d', '--priority-levels', '3', '--running-limit', '1');
-  assert.match(await queue('config', 'videos'), /keep-dead +7 d\npriority-levels +3\nrunning-limit +1\n/);
+  assert.match(
+    await queue('config', 'videos'),
+    /keep-dead +7 d\nkeep-dead-count .*\npriority-levels +3\nrunning-limit +1\n/,
+  );
   const add = (...args) => queue('add', 'videos', ...args);
   await add('draft', '--id', 'next-year', '--delay', '366d');
   await add('final', '--id', 'next-year', '--delay', '366d', '--if-pending', 'replace');
@@ -211,7 +214,7 @@ test('jobs get priorities and their own options, and their progress and completi
   await assertFails(['config', 'videos', '--keep-dead', '7'], 2, /needs a unit/);
   assert.match(
     await queue('config', 'videos', '--keep-dead', 'unlimited', '--running-limit', 'none'),
-    /keep-dead +unlimited\n.*\nrunning-limit +none/,
+    /keep-dead +unlimited\n.*\n.*\nrunning-limit +none/,
   );
   assert.match(await queue('config', 'videos', '--stream-topic', 'Frames'), /stream-topic +Frames/);
   assert.match(await queue('config', 'videos', '--stream-topic', 'none'), /stream-topic +none/);
