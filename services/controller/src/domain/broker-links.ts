@@ -85,7 +85,7 @@ export class BrokerLinks {
       if (membersInService(view, now).filter((id) => !isLost(id)).length >= minimum.of(now)) return [];
       const isFit = (id: BrokerId): boolean => !logs.hasFailed(id, now) && this.couldCommit(view, now, id, nowMs);
       const alsoFailed = now.replicas.filter((id) => id !== brokerId && !isFit(id));
-      // The rule for a failed log elects the right successor, and controllers of earlier releases can apply it.
+      // The rule for a failed log elects the right successor.
       const { topicId, partition } = now;
       const failure = { brokerId, brokerEpoch, topicId, partition, alsoFailed, needsNewEpoch: false };
       const { leaderId } = withFailedLog(now, failure, brokerStatesOf(view));

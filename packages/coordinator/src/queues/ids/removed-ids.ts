@@ -4,8 +4,8 @@
  * at that moment has been read. Its ID applies only to that backlog, which is described by end offsets. Comparing times instead
  * could drop a job that was added just after the removal.
  *
- * cancelled-ids.ts does the same for cancellations, and also works for unread jobs. But its
- * entries stay in memory, whereas these are evicted with their pages.
+ * cancelled-ids.ts does the same for cancellations, and also works for unread jobs. But its entries stay in memory,
+ * whereas these are evicted with their pages.
  */
 import type { JobIndex } from '../scheduling/job-index.ts';
 import { forgetTurn } from '../scheduling/order.ts';

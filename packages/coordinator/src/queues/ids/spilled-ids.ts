@@ -1,7 +1,7 @@
 /**
  * Keeps and finds the IDs of finished jobs that have been *spilled*, which means moved from their pages into segments
- * (id-spill.ts). An ID takes 22 bytes of memory in an evicted page, and 2.5 bytes here. If a page
- * has a job with the same ID, that job takes precedence.
+ * (id-spill.ts). An ID takes 22 bytes of memory in an evicted page, and 2.5 bytes here. If a page has a job with the
+ * same ID, that job takes precedence.
  *
  * Segments are never merged, because each expires as a whole, and they do so in about the order in which they were written.
  */

@@ -1,7 +1,7 @@
 /**
  * Records that a memory limit has made the queue forget IDs before `deduplicationMs`, or results before `keepResultsMs`, for as
- * long as that can affect a caller. This is stored as a `fleetmq.storage.v1.QueueLosses`, so that a new
- * coordinator still reports it.
+ * long as that can affect a caller. This is stored as a `fleetmq.storage.v1.QueueLosses`, so that a new coordinator
+ * still reports it.
  */
 import { QueueLossesField } from '@fleetmq/gen/fields';
 import { readUint53, visitFields } from '@fleetmq/shared';

@@ -3,8 +3,8 @@
  * again.
  *
  * Delayed jobs are often due in a different order than they were added in, so consecutive ones are in different pages. If pages
- * were only evicted whole, every such job would cost a load. A page therefore keeps in memory the jobs
- * that will start first, so that one load serves several of them.
+ * were only evicted whole, every such job would cost a load. A page therefore keeps in memory the jobs that will start
+ * first, so that one load serves several of them.
  *
  * Invariant: a job is evicted only if its current state is in the state log, and an evicted job never changes.
  */

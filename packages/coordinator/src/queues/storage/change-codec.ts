@@ -1,6 +1,6 @@
 /**
- * Encodes a change record, which stores only the jobs of a page that have changed. It is an
- * attachment with three parts, each preceded by its length:
+ * Encodes a change record, which stores only the jobs of a page that have changed. It is an attachment with three
+ * parts, each preceded by its length:
  *
  *     1  a page (record-codec.ts) that has only the new and the changed jobs
  *     2  the deleted jobs, each as one byte with its offset in the page

@@ -293,12 +293,8 @@ export class Backup implements AsyncDisposable {
     mode: Pick<SelfRestoreOptions, 'isOpenByDefault' | 'refusesSecured'>,
     stopping: AbortSignal,
   ): Promise<Pick<Lease, 'replaced' | 'isHandedBack'>> {
-    const {
-      config: { backup },
-
-      intervalMs,
-    } = this.#options;
-    const leaseMs = backup['lease-ms'] || Math.min(Math.max(3 * intervalMs, 5_000), 30_000);
+    const { config, intervalMs } = this.#options;
+    const leaseMs = config.backup['lease-ms'] || Math.min(Math.max(3 * intervalMs, 5_000), 30_000);
     const lease = new Lease({ ...this.#options, leaseMs, coordinator: this.coordinator });
     this.#lease = lease;
     const signal = AbortSignal.any([stopping, lease.replaced]);
@@ -306,7 +302,7 @@ export class Backup implements AsyncDisposable {
       ...this.#options,
       backup: this,
       lease,
-      mayStartEmpty: backup['start-empty'],
+      mayStartEmpty: config.backup['start-empty'],
       ...mode,
       signal,
     }).catch(async (error: unknown) => {
