@@ -34,12 +34,12 @@ type Answer = NonNullable<MessageInitShape<typeof ServerReflectionResponseSchema
 
 /** Creates both versions of the reflection service, which describe `services`. */
 export function reflectionRoutes(services: readonly DescService[]): ServiceRoutes[] {
-  const answer = createAnswerer(services);
-  const respond = (request: ServerReflectionRequest): MessageInitShape<typeof ServerReflectionResponseSchema> => ({
-    validHost: request.host,
-    originalRequest: request,
-    messageResponse: answer(request.messageRequest),
-  });
+  let answer: ReturnType<typeof createAnswerer> | undefined;
+  const respond = (request: ServerReflectionRequest): MessageInitShape<typeof ServerReflectionResponseSchema> => {
+    // Most listeners are never asked, so the index of all symbols does not delay their start.
+    answer ??= createAnswerer(services);
+    return { validHost: request.host, originalRequest: request, messageResponse: answer(request.messageRequest) };
+  };
   return [
     typedRoutes(ServerReflection, {
       async *serverReflectionInfo(requests) {

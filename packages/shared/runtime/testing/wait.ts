@@ -5,7 +5,7 @@ import { DomainError } from '@fleetmq/shared';
 export interface WaitOptions {
   /** Bounds a hang; it is not a way to assert speed. Default: FLEET_TEST_WAIT_MS, or else 20 s. */
   readonly timeoutMs?: number;
-  /** The pause between attempts. Default 5 ms. */
+  /** The pause between attempts. Default: a tenth of the time so far, from 5 to 200 ms, so that a long wait costs little CPU time. */
   readonly intervalMs?: number;
   /** Retries a probe that throws, as calls do during a failover. By default its error ends the wait. */
   readonly retryErrors?: boolean;
@@ -23,9 +23,9 @@ type Falsy = false | 0 | 0n | '' | null | undefined;
 export async function waitFor<Value>(
   what: string | (() => string),
   probe: () => Value | Falsy | Promise<Value | Falsy>,
-  { timeoutMs = defaultTimeoutMs, intervalMs = 5, retryErrors = false }: WaitOptions = {},
+  { timeoutMs = defaultTimeoutMs, intervalMs, retryErrors = false }: WaitOptions = {},
 ): Promise<Value> {
-  const deadlineMs = performance.now() + timeoutMs;
+  const startedMs = performance.now();
   let cause: unknown;
   for (;;) {
     try {
@@ -35,10 +35,11 @@ export async function waitFor<Value>(
       if (!retryErrors) throw error;
       cause = error;
     }
-    if (performance.now() >= deadlineMs) {
+    const elapsedMs = performance.now() - startedMs;
+    if (elapsedMs >= timeoutMs) {
       const condition = typeof what === 'string' ? what : what();
       throw new DomainError('TIMEOUT', `timed out after ${timeoutMs} ms: ${condition}`, { cause });
     }
-    await sleep(intervalMs);
+    await sleep(intervalMs ?? Math.min(Math.max(elapsedMs / 10, 5), 200));
   }
 }

@@ -11,14 +11,16 @@ export type Settings = Readonly<Record<string, string | number | boolean | reado
 
 /**
  * These timeouts tolerate a stalled event loop. The controllers are told which brokers are running, and Raft counts at
- * most one tick per turn of the loop, so an election timeout of 12 ticks outlasts a round trip.
+ * most one tick per turn of the loop, so an election timeout of 8 ticks outlasts a round trip.
+ *
+ * Heartbeats take nearly all of an idle cluster's CPU time, because a broker also pings its peers with each one.
  */
 const quick = {
   controller: {
-    'raft.election-timeout-ms': 600,
-    'raft.heartbeat-ms': 50,
+    'raft.election-timeout-ms': 800,
+    'raft.heartbeat-ms': 100,
     'broker.session-timeout-ms': 1_000,
-    'broker.heartbeat-ms': 100,
+    'broker.heartbeat-ms': 300,
   },
   broker: { 'broker.drain-ms': 3_000, 'broker.retention-check-ms': 200, 'broker.compaction-check-ms': 200 },
   gateway: { 'limits.drain-ms': 1_000 },
