@@ -32,8 +32,9 @@ const { selected, unmatched } = applyFilters(findTestFiles().filter(isCandidate)
 if (unmatched.length > 0) refuse('test', `no ${flags.unit ? 'unit ' : ''}test file matches ${unmatched.join(', ')}`);
 
 let endedCount = 0;
-const failedPreparations = await prepareAll();
+const preparing = prepareAll();
 const results = await runAll();
+const failedPreparations = await preparing;
 const failed = results.filter(({ failures }) => failures.length > 0);
 // A failure can end a file early or make it hang, so its duration would mislead.
 recordDurations(results.filter((result) => !failed.includes(result)));
@@ -91,11 +92,18 @@ async function runAll(): Promise<FileResult[]> {
   // The limit only ends a hang. A long test can need minutes of CPU time, for which the others compete.
   const timeoutMs = selected.some((file) => tierOf(file) === 'full') ? 1_800_000 : 450_000;
   const options = { timeoutMs, loader: loaderFlag(scratch.path), isStrict: flags.strict === true, onFailure, onEnd };
-  const together = inStartOrder(selected.filter((file) => !runsAlone(file)));
-  return [
-    ...(await runTestFiles(together, { ...options, concurrency })),
-    ...(await runTestFiles(selected.filter(runsAlone), { ...options, concurrency: 1 })),
-  ];
+  const { alone = [], prepared = [], immediate = [] } = Object.groupBy(inStartOrder(selected), turnOf);
+  const results = await runTestFiles(immediate, { ...options, concurrency });
+  await preparing;
+  results.push(...(await runTestFiles(prepared, { ...options, concurrency })));
+  results.push(...(await runTestFiles(alone, { ...options, concurrency: 1 })));
+  return results;
+}
+
+/** The preparations mostly wait for downloads or use one core, so the files that need none run beside them. */
+function turnOf(file: string): 'immediate' | 'prepared' | 'alone' {
+  if (runsAlone(file)) return 'alone';
+  return preparations.some(({ neededBy }) => neededBy.test(file)) ? 'prepared' : 'immediate';
 }
 
 /** The whole report comes at the end, which an interrupted run does not reach. */
