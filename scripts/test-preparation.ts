@@ -44,7 +44,7 @@ export const preparations: readonly Preparation[] = [
   },
   {
     name: 'package managers',
-    neededBy: /^test\/install\/(git|managers)\./,
+    neededBy: /^test\/install\/managers\./,
     program: 'test/install/testing/prepare-tools.ts',
   },
   {

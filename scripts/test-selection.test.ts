@@ -20,8 +20,10 @@ test('a test that uses a toolchain or installs packages is not in the default ti
     /\/(toolchains|testing\/(manager-cases|user))\.ts';/.test(readFileSync(join(root, file), 'utf8')),
   );
   assert.ok(users.length > 0);
-  for (const file of users)
-    assert.ok(tierOf(file) !== 'default' && preparations.some(({ neededBy }) => neededBy.test(file)), file);
+  for (const file of users) assert.notEqual(tierOf(file), 'default', file);
+  // An install from git builds its own archive.
+  const unprepared = users.filter((file) => !preparations.some(({ neededBy }) => neededBy.test(file)));
+  assert.deepEqual(unprepared, ['test/install/git.test.ts']);
 });
 
 test("CI runs every test of a release's stored data, and the upgrade from the last release", () => {

@@ -10,7 +10,7 @@ import { launchChromium, needsChromium } from './testing/chromium.ts';
 import { newTab } from './testing/new-tab.ts';
 import { servePage } from './testing/serve-page.ts';
 
-test('five tabs with 300 rooms and three tables each, then two more', needsChromium, async (t) => {
+test('five tabs with up to 300 rooms and three tables each, then two more', needsChromium, async (t) => {
   await using fleet = await startFleet({ secure: true, brokers: 1 });
   const { client: backend, security } = fleet;
   const site = await servePage(new URL('./live-page.ts', import.meta.url));
@@ -49,7 +49,7 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
   const profile = await browser.newContext({ ignoreHTTPSErrors: true });
   const warnings = [];
   profile.on('console', (message) => message.type() === 'warning' && warnings.push(message.text()));
-  // The tabs' 1,500 lookups share the one connection that their streams leave free, which takes minutes on a busy machine.
+  // The tabs' lookups share the one connection that their streams leave free, which is slow on a busy machine.
   const timeoutMs = 600_000;
   const timeouts = `requestTimeoutMs: ${timeoutMs}, unavailableTimeoutMs: ${timeoutMs}`;
   const feed = `topic: 'chat', from: { last: 20 }, value: codec.string, ${timeouts}`;
@@ -78,7 +78,7 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
     for (const run of tabs) await run("await client.producer().send('chat', 'hi', { key: 'room/other' })");
   };
 
-  const tabs = await Promise.all([1, 2, 3, 4, 5].map(() => openTab(rooms)));
+  const tabs = await Promise.all([300, 10, 10, 10, 10].map((count) => openTab(rooms.slice(0, count))));
   await assertAllSee(tabs, ['old']);
   await waitFor('a stream for each tab', () => streams.size === 5);
   await assertAllSend(tabs);

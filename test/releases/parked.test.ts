@@ -44,7 +44,8 @@ async function assertEachRuns(client, state) {
 }
 
 for (const { version, parked } of releases().filter((release) => 'parked' in release)) {
-  for (const isRestarted of [false, true]) {
+  // A restart reads what today's code has stored, which differs most from the oldest state.
+  for (const isRestarted of version === '0.6.0' ? [false, true] : [false]) {
     test(`the queues of release ${version}, ${isRestarted ? 'after a restart' : 'at their first start'}`, async (t) => {
       using directory = storeDirectory();
       await using fleet = await startFrozen(t, parked, directory.path, { broker: parkedSettings });

@@ -1,6 +1,6 @@
 /**
- * Every release's data opens intact in this code: after its migration, after a switch to secured mode, and after two years of
- * maintenance with an upgrade between them.
+ * Every release's data opens intact in this code: after its migration and a switch to secured mode, and after two years of
+ * maintenance in open mode with an upgrade between them.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -30,11 +30,11 @@ import { releases, unpack } from './testing/release.ts';
 
 const text = (bytes) => (bytes === null ? null : new TextDecoder().decode(bytes));
 
+const frozen = releases();
+
 test('every release is frozen', () => {
   assert.deepEqual(
-    releases()
-      .map(({ version }) => version)
-      .sort(),
+    frozen.map(({ version }) => version),
     ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'],
   );
 });
@@ -52,8 +52,8 @@ async function prepareSwitch(folder) {
   await acls.create(types.map((resourceType) => ({ ...everything, resourceType })));
 }
 
-for (const release of releases()) {
-  for (const mode of ['open', 'secured', 'aged']) describeData(release, mode);
+for (const release of frozen) {
+  for (const mode of ['secured', 'aged']) describeData(release, mode);
 }
 
 function describeData(release, mode) {

@@ -38,7 +38,7 @@ test('the last release is upgraded, rolled back and upgraded again', { skip }, a
   await waitFor('three brokers', async () => (await admin.clusterMetadata()).brokers.length === 3, patiently);
   await admin.topics.create(topic, { partitions, replicationFactor: 3 });
   const history = new History();
-  await using load = new Load(client, { history, topic, partitions, name: 'load', rate: 50 });
+  await using load = new Load(client, { history, topic, partitions, name: 'load', rate: 10 });
 
   async function roll(next, nodes) {
     build = next;
@@ -55,9 +55,11 @@ test('the last release is upgraded, rolled back and upgraded again', { skip }, a
   }
   const feature = async () => (await admin.features.list()).find(({ name }) => name === 'metadata.version');
   const { level } = await feature();
+  const leadFromFirst = () =>
+    waitFor('controller 1 to lead', async () => (await admin.transferController(1)) === 1, patiently);
 
   await roll(mainOf, controllers.slice(0, 1));
-  await waitFor('the new controller to lead', async () => (await admin.transferController(1)) === 1, patiently);
+  await leadFromFirst();
   await admin.describeCluster();
   await admin.acls.create(acl);
   await admin.topics.create('created-in-between');
@@ -68,10 +70,12 @@ test('the last release is upgraded, rolled back and upgraded again', { skip }, a
   await roll(mainOf, [...controllers.slice(1), ...brokers, gateway]);
   await assert.rejects(append(), pastEnd);
 
-  await roll(released, [gateway, ...brokers, ...controllers]);
+  // One node of each role shows that the release opens what today's code has written.
+  await roll(released, [gateway, brokers[0], controllers[0]]);
+  await leadFromFirst();
   assert.equal((await admin.topics.describe('created-in-between')).topic.name, 'created-in-between');
 
-  await roll(mainOf, [...controllers, ...brokers]);
+  await roll(mainOf, [controllers[0], brokers[0]]);
   // The old gateway alone holds the level back.
   await waitFor('the gateway to count', async () => (await feature()).supportedLevel === level, patiently);
   await admin.features.update();

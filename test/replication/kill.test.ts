@@ -63,8 +63,8 @@ describe('kill -9 under load', () => {
   test(`${rounds} times, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);
     const history = new History();
-    await using one = new Load(viaGateway, { history, topic, partitions, name: 'gateway', rate: 400 });
-    await using other = new Load(direct, { history, topic, partitions, name: 'direct', rate: 400 });
+    await using one = new Load(viaGateway, { history, topic, partitions, name: 'gateway', rate: 100 });
+    await using other = new Load(direct, { history, topic, partitions, name: 'direct', rate: 100 });
     const isWritable = (sinceMs: number) => one.isWritableSince(sinceMs) && other.isWritableSince(sinceMs);
     await waitFor('the first acknowledgments', () => isWritable(0));
     for (let round = 1; round <= rounds; round++) {

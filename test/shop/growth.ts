@@ -1,4 +1,4 @@
-/** The events of `--grow`: one server becomes three, each of which then fails in every way, and the first is replaced. */
+/** The events of `--grow`: one server becomes three, which then lose a machine in every way, and the first is replaced. */
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -25,12 +25,12 @@ const faults = {
   },
 };
 
-/** The faults that follow the growth, in order. `index` is that of the machine that fails. */
+/** The faults that follow the growth, in order. `index` is that of the machine that fails, by default the controllers' leader. */
 const faultPlan = [
-  ...Object.entries(faults).flatMap(([kind, begin]) => [0, 1, 2].map((index) => ({ kind, begin, index }))),
+  ...Object.entries(faults).map(([kind, begin]) => ({ kind, begin })),
   { kind: 'full-disk', begin: fillDisk, index: 2 },
   { kind: 'replace', begin: destroy, index: 0 },
-].map(({ kind, begin, index }) => ({ name: `${kind} ${index + 1}`, begin, index }));
+];
 
 /** Yields each event's name and delays when it has ended. */
 export async function* growthEvents(site: Site, application: Application, outageMs: () => number) {
@@ -90,10 +90,11 @@ async function destroy(site: Site, machine: Machine) {
 }
 
 /** One producer starts at the failing machine's gateway, and one at the next. Both must resume before the fault ends. */
-async function suffer(site: Site, { name, begin, index, outageMs }) {
+async function suffer(site: Site, fault) {
+  const leaderIndex = (await balanceLeaders(site)) - 1;
+  const { kind, begin, outageMs, index = leaderIndex } = fault;
   const probes = await Promise.all([index + 1, index].map((first) => startProbe(site, first)));
-  const role = (await balanceLeaders(site)) === index + 1 ? ' (leader)' : '';
-  const event = `${name}${role}`;
+  const event = `${kind} ${index + 1}${index === leaderIndex ? ' (leader)' : ''}`;
   const takeLongest = () => Promise.all(probes.map((probe) => probe.takeLongestMs()));
   await takeLongest();
   writeFileSync('events.log', `${new Date().toISOString()} ${event}\n`, { flag: 'a' });

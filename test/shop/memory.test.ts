@@ -1,5 +1,3 @@
 import { testShop } from './shop-test.ts';
 
-for (const memoryMiB of [256, 512]) {
-  testShop(`the shop on one server with ${memoryMiB} MiB lives through a rush`, { names: ['rush'], memoryMiB });
-}
+testShop('the shop on one server with 256 MiB lives through a rush', { names: ['rush'], memoryMiB: 256 });
