@@ -8,7 +8,7 @@
  */
 import type { Job, QueueLimits } from '../values.ts';
 
-/** Measured on Node 24: a delayed job takes 188 bytes, and with a key and an ID 273 plus the ID's length. */
+/** A job without a key or an ID. memory.test.ts compares these estimates with V8's heap. */
 const jobBytes = 192;
 const idBytes = 80;
 /** What rare fields add to a job, because V8 stores properties that are added later outside the object. */

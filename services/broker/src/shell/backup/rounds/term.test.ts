@@ -42,7 +42,7 @@ function publish(term, config) {
   term.nextRound();
   const cluster = { ...emptyCluster, config: new Map(Object.entries(config)) };
   return term.publish(
-    term.nextMetadata({ cluster, brokers: [], topics: [], partitions: [] }, undefined, 0),
+    term.nextMetadata({ cluster, brokers: [], topics: [], partitions: [] }, undefined, 0, Infinity),
     7,
     true,
     signal,

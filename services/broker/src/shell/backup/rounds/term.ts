@@ -213,14 +213,14 @@ export class Term {
    */
   nextMetadata(
     snapshot: MetadataSnapshotImage,
-    identity: ArchiveIdentity | undefined,
+    identity: ArchiveIdentity,
     oldestMs: number,
-    horizonMs: number = Number.POSITIVE_INFINITY,
+    horizonMs: number,
   ): ArchiveMetadata {
     const deletions = this.#deletions(snapshot)
       .filter(({ timeMs }) => timeMs >= oldestMs)
       .map((each) => (each.timeMs > horizonMs + clockToleranceMs ? { ...each, timeMs: BigInt(horizonMs) } : each));
-    return { ...archiveMetadata(snapshot, deletions), ...(identity && { identity }) };
+    return { ...archiveMetadata(snapshot, deletions), identity };
   }
 
   /** Returns whether the point of the latest round would have the same content as the last point. */
