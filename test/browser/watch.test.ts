@@ -41,27 +41,38 @@ describe('Watch in Chromium', needsChromium, () => {
         presence.set();
       })`);
     const [ann, bob, cy] = [await openTab(), await openTab(), await openTab()];
-    const annSees = (list: string) => waitFor(list, () => ann.evaluate(`lists.at(-1) === '${list}'`));
+    let lists = [];
+    const annSees = (list: string) =>
+      waitFor(
+        () => `Ann sees ${list} after ${lists.join(' | ')}`,
+        async () => {
+          lists = await ann.evaluate('lists');
+          return lists.at(-1) === list;
+        },
+      );
     await Promise.all([enter(ann, 'ann'), enter(bob, 'bob'), enter(cy, 'cy')]);
     await annSees('ann,bob,cy');
     await ann.evaluate('lists = lists.slice(-1)');
 
     // The test sets the gateway's time, so no heartbeat expires, and only the end of a call can remove a user.
-    let nowMs = fleet.clock.wallMs();
-    t.mock.method(fleet.clock, 'wallMs', () => nowMs);
+    let elapsedMs = 0;
+    for (const name of ['wallMs', 'runningMs']) {
+      const startMs = Math.ceil(fleet.clock[name]());
+      t.mock.method(fleet.clock, name, () => startMs + elapsedMs);
+    }
     const releases = t.mock.method(Seat.prototype, 'release');
     await bob.reload();
     await waitFor("the end of Bob's first call", () => releases.mock.calls.some((call) => call.this.subject === 'bob'));
-    nowMs += 4_999;
+    elapsedMs += 4_999;
     const checks = t.mock.method(Seat.prototype, 'hasLeft');
     await waitFor('the gateway to look for tabs that have left', () => checks.mock.callCount() > 0);
     await enter(bob, 'bob');
     await waitFor('Bob to be back', () => bob.evaluate("lists.at(-1) === 'ann,bob,cy'"));
     await cy.close();
     await waitFor("the end of Cy's call", () => releases.mock.calls.some((call) => call.this.subject === 'cy'));
-    nowMs += 5_000;
+    elapsedMs += 5_000;
     await annSees('ann,bob');
-    assert.deepEqual(await ann.evaluate('[...new Set(lists)]'), ['ann,bob,cy', 'ann,bob']);
+    assert.deepEqual([...new Set(lists)], ['ann,bob,cy', 'ann,bob']);
   });
 
   test('an EventSource resumes after its connection is cut, without a gap or a duplicate', async () => {
