@@ -5,7 +5,8 @@ import type { ServiceProcess } from '@fleetmq/shared/runtime/fleet';
 type Metrics = ReadonlyMap<string, number>;
 
 async function readMetrics(port: number | undefined): Promise<Metrics> {
-  const response = await fetch(`http://127.0.0.1:${port}/metrics`);
+  // A busy caller could reuse a connection just as the server closes it for being idle.
+  const response = await fetch(`http://127.0.0.1:${port}/metrics`, { headers: { connection: 'close' } });
   const metrics = new Map<string, number>();
   for (const line of (await response.text()).split('\n')) {
     const end = line.lastIndexOf(' ');

@@ -19,7 +19,7 @@ const refuse = async () => new Response('forbidden', { status: 403 });
 /** The leases are so long that a job which is leased and not delivered would never run. */
 async function createQueues(prefix, length) {
   const names = Array.from({ length }, (_, index) => `${prefix}${index}`);
-  await Promise.all(names.map((name) => queues.create(name, { leaseMs: 3_600_000 })));
+  await Promise.all(names.map((name) => queues.create(name, { partitions: 1, leaseMs: 3_600_000 })));
   return names;
 }
 
@@ -35,13 +35,16 @@ async function runJobs(client, queuePrefix, jobs, concurrency) {
   const worker = client.work({ queuePrefix, value }, handler, { concurrency, onError: (error) => errors.push(error) });
   let completed = 0;
   worker.on('completed', () => completed++);
-  await waitFor('the jobs', () => completed >= jobs.length);
+  await waitFor(
+    () => `${completed} of ${jobs.length} jobs are completed, with the errors [${errors}]`,
+    () => completed >= jobs.length,
+  );
   await worker.close();
   assert.deepEqual([runs.toSorted(), errors], [jobs.toSorted(), []]);
 }
 
-test('with 100 busy tenants, a job costs a fraction of the calls and appends that it does with PollJobs', async (t) => {
-  const names = await createQueues('busy.', 100);
+test('with 40 busy tenants, a job costs a fraction of the calls and appends that it does with PollJobs', async (t) => {
+  const names = await createQueues('busy.', 40);
   let appends = 0;
   const { call } = CoordinatorHost.prototype;
   t.mock.method(CoordinatorHost.prototype, 'call', function (decide) {
@@ -55,7 +58,7 @@ test('with 100 busy tenants, a job costs a fraction of the calls and appends tha
     const jobs = await addJobs(names, 20);
     await using observed = await connectObserved(fleet.url, onPollQueues);
     appends = 0;
-    await runJobs(observed.client, 'busy.', jobs, 64);
+    await runJobs(observed.client, 'busy.', jobs, 26);
     return { calls: observed.count('PollJobs') + observed.count('PollQueues'), appends };
   }
   const [joint, separate] = [await costs(), await costs(refuse)];

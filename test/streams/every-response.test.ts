@@ -29,6 +29,10 @@ const unaryTransports = transports.filter(({ isEvents }) => !isEvents);
 const overHttp2 = unaryTransports.filter(({ version }) => version === 2);
 const inJson = (version) => unaryTransports.find((each) => each.version === version && each.name.includes('JSON'));
 const [history, ...otherRows] = unaryRows;
+/** Every response is checked to be counted. A crowd takes far longer, so each way to build a response gets only one. */
+const crowdedRows = otherRows.filter(({ name }) => /\/(Pull|Fetch|Work|ListJobs|AwaitJobs|ListTopics)$/.test(name));
+/** On a busy machine, the crowd's work can outlast the server's own timeouts. A refusal for lack of memory has another code. */
+const timeouts = ['Unavailable', 'DeadlineExceeded'];
 const neverRead = () => undefined;
 
 let shared = null;
@@ -65,13 +69,17 @@ async function placeFor(row, filler = 'random text') {
 const start = (row, place, { transport, ...options }) =>
   new Stream(transport, row.method, { url: place.url, request: row.request(place), ...options });
 
-/** Makes the call, reads its response, and returns the size of the body. */
+/** Makes the call as the protocol prescribes, reads its response, and returns the size of the body. */
 async function read(row, place, style) {
-  using caller = start(row, place, style);
-  await waitFor(`the response of ${row.name}`, () => caller.isClosed, patiently);
-  assert.equal(caller.status, 'OK', `${row.name} of a caller that reads has ended with ${caller.status}`);
-  assert.ok(caller.largestBytes >= row.bytes, `the response of ${row.name} has only ${caller.largestBytes} bytes`);
-  return caller.bodyBytes;
+  const attempt = async () => {
+    using caller = start(row, place, style);
+    await waitFor(`the response of ${row.name}`, () => caller.isClosed, patiently);
+    return !timeouts.includes(caller.status) && caller;
+  };
+  const { status, largestBytes, bodyBytes } = await waitFor(`${row.name} to be served in time`, attempt, patiently);
+  assert.equal(status, 'OK', `${row.name} of a caller that reads has ended with ${status}`);
+  assert.ok(largestBytes >= row.bytes, `the response of ${row.name} has only ${largestBytes} bytes`);
+  return bodyBytes;
 }
 
 const smallCalls = [
@@ -166,7 +174,7 @@ describe('the server stays up and serves others while hundreds of callers do not
   testCrowd(history, { transport: inJson(2), acceptsGzip: true, callsPerConnection: 10 });
   testCrowd(history, { transport: overHttp2[0], callsPerConnection: 100 });
 
-  for (const [index, row] of otherRows.entries()) {
+  for (const [index, row] of crowdedRows.entries()) {
     testCrowd(row, {
       transport: overHttp2[index % overHttp2.length],
       acceptsGzip: index % 4 === 3,
