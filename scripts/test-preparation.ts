@@ -16,6 +16,11 @@ export const preparations: readonly Preparation[] = [
     program: 'scripts/build-manual.ts',
   },
   {
+    name: 'bundled command',
+    neededBy: /^test\/docs\/guides\/runbooks/,
+    program: 'scripts/build-programs.ts',
+  },
+  {
     name: 'clients in other languages',
     neededBy:
       /^test\/(foreign\/|stubs\/(examples|languages)\.|docs\/guides\/other-languages\.|examples\/(backlog|languages|workers)\.)/,

@@ -17,7 +17,7 @@ mv /run/hosts /etc/hosts
 
 cat >/usr/local/bin/fleetmq <<'END'
 #!/bin/bash
-NODE_COMPILE_CACHE=/dev/shm/cache-$UID exec /run/node /run/checkout/apps/cli/bin/fleetmq.mjs "$@"
+NODE_COMPILE_CACHE=/dev/shm/cache-$UID exec /run/node /run/checkout/apps/cli/dist/programs/fleetmq.js "$@"
 END
 chmod 755 /usr/local/bin/fleetmq
 install /run/checkout/test/docs/guides/testing/host-systemctl.sh /usr/local/bin/systemctl
