@@ -2,7 +2,10 @@
 import { existsSync } from 'node:fs';
 import { type Browser, chromium } from 'playwright-core';
 
-export const chromiumPath = [process.env['CHROMIUM'], '/usr/bin/chromium', '/usr/bin/chromium-browser'].find(
+/** The headless shell has no user interface to render, so it takes a fraction of the full browser's CPU time. */
+const usualPaths = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium', '/usr/bin/chromium-browser'];
+
+export const chromiumPath = [process.env['CHROMIUM'], ...usualPaths].find(
   (path) => path !== undefined && existsSync(path),
 );
 

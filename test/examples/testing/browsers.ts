@@ -21,5 +21,6 @@ export function launchBrowser(name: 'chromium' | 'firefox', host: string): Promi
     return launch({ ...shared, browser: 'firefox', executablePath: firefoxPath, extraPrefsFirefox });
   }
   const args = [...chromiumArgs, '--no-sandbox', `--host-resolver-rules=MAP ${host} 127.0.0.1`];
-  return launch({ ...shared, executablePath: chromiumPath, args });
+  const headless = chromiumPath.endsWith('shell') ? 'shell' : true;
+  return launch({ ...shared, executablePath: chromiumPath, headless, args });
 }
