@@ -276,7 +276,7 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.click(group, 'link');
     await tab.click('Reset offsets');
     await tab.fill({ 'Reset to': ['An offset'], Offset: '250' });
-    await tab.submit('Preview', 'will skip 50 records and process 0 again');
+    await tab.submit('Preview', 'skips 50 records and reads 0 records again');
     await tab.audit();
     assert.equal((await client.admin.groups.describe(group)).lags[0].committedOffset, 200n);
     await tab.click('Reset offsets');

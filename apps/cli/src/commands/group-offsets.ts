@@ -1,6 +1,7 @@
 /** `fleetmq group seek`, `remove-member`, `delete` and `delete-offsets`, which change a group. */
-import type { Admin, PartitionRef } from '@fleetmq/client';
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+import type { PartitionRef, ResetOptions } from '@fleetmq/client';
+import { resetGroup } from '@fleetmq/client/formats';
+import { DomainError } from '@fleetmq/shared';
 import type { Position } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { Unhealthy, UsageError } from '../failure.ts';
@@ -36,23 +37,23 @@ export async function seekGroup(terminal: Terminal, id: string, options: SeekOpt
   const { to, topic: topics = [], partition: numbers, dryRun = false } = options;
   if (numbers !== undefined && topics.length === 0) throw new UsageError('--partition needs --topic');
   await withClient(terminal, options, async ({ admin }) => {
-    const partitions = await partitionsOf(admin, topics, numbers);
     const { lags = [] } = (await ifAvailable(options, (bounds) => admin.groups.describe(id, bounds))) ?? {};
-    const previous = new Map(
-      lags.map((lag) => [keyOf(lag.topicPartition as PartitionRef), Number(lag.committedOffset)]),
-    );
-    const seeks = (await admin.groups.reset(id, to, { partitions, dryRun })).map(
-      ({ topic, partition, offset, error }): Seek => ({
+    const { partitions, effect } = await resetGroup(admin, { groupId: id, lags }, to, {
+      ...scopeOf(topics, numbers),
+      dryRun,
+    });
+    const seeks = partitions.map(
+      ({ topic, partition, offset, previousOffset, error }): Seek => ({
         topic,
         partition,
         offset,
-        previousOffset: previous.get(keyOf({ topic, partition })),
+        previousOffset,
         error: error?.code,
         message: error?.message,
       }),
     );
     await printRows(terminal, options.output, seeks, seekColumns);
-    await say(terminal, options, `from ${formatPosition(to)}, group ${id} ${describeEffect(seeks)}`);
+    await say(terminal, options, `from ${formatPosition(to)}, group ${id} ${effect}`);
     await sayIfDryRun(terminal, options);
     const failed = seeks.filter(({ error }) => error !== undefined);
     if (failed.length > 0)
@@ -60,29 +61,9 @@ export async function seekGroup(terminal: Terminal, id: string, options: SeekOpt
   });
 }
 
-function describeEffect(seeks: readonly Seek[]): string {
-  let skipped = 0;
-  let replayed = 0;
-  for (const { offset, previousOffset, error } of seeks) {
-    if (offset === undefined || previousOffset === undefined || error !== undefined) continue;
-    if (offset > previousOffset) skipped += offset - previousOffset;
-    else replayed += previousOffset - offset;
-  }
-  return `skips ${countOf(skipped, 'record')} and reads ${countOf(replayed, 'record')} again`;
-}
-
-function keyOf({ topic, partition }: PartitionRef): string {
-  return formatTopicPartition(topic, partition);
-}
-
-async function partitionsOf(
-  admin: Admin,
-  topics: readonly string[],
-  numbers: readonly number[] | undefined,
-): Promise<PartitionRef[]> {
-  if (numbers !== undefined) return topics.flatMap((topic) => numbers.map((partition) => ({ topic, partition })));
-  const listings = await Promise.all(topics.map((topic) => admin.listOffsets(topic, 'earliest')));
-  return listings.flat().map(({ topic, partition }) => ({ topic, partition }));
+function scopeOf(topics: readonly string[], numbers: readonly number[] | undefined): ResetOptions {
+  if (numbers === undefined) return topics.length === 0 ? {} : { topics };
+  return { partitions: topics.flatMap((topic) => numbers.map((partition) => ({ topic, partition }))) };
 }
 
 /** `name` is a member ID or an instance ID. */

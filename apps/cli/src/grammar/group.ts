@@ -39,7 +39,9 @@ export function addGroup(program: Command, terminal: Terminal): void {
     .option('-t, --topic <topic>', 'only this topic (repeatable)', repeatable(collectNames))
     .addOption(partitionsOption())
     .option('--dry-run', 'show the new offsets without committing them')
-    .description('The command prints the previous offsets too.')
+    .description(
+      'The command resets every partition of the topics in which the group has committed, and prints the previous offsets too.',
+    )
     .addHelpText(
       'after',
       examples('fleetmq group seek workers --to @-2h --dry-run', 'fleetmq group seek workers --to 5000 -t orders -p 3'),

@@ -1,25 +1,20 @@
 /** The dialogs that reset and delete a group. The cluster refuses both while the group has members. */
-import type { CommitResult, Position } from '@fleetmq/client/web';
+import { type GroupReset, type PartitionReset, resetGroup } from '@fleetmq/client/formats';
+import type { CommitResult, Position, ResetOptions } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
-import { formatCount, plural, sum } from '../format.ts';
+import { plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { navigate } from '../state/route.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
 import { Field, type FormValues, Select } from '../ui/form.tsx';
 import { Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { type PartitionLag, toPartitionLag } from './partition-lag.ts';
+import type { PartitionLag } from './partition-lag.ts';
 
 interface GroupProps extends Closable {
   readonly groupId: string;
   readonly partitions: readonly PartitionLag[];
   readonly members: readonly unknown[];
-}
-
-interface Move {
-  readonly id: string;
-  readonly from: number;
-  readonly to: number;
 }
 
 const targets = [
@@ -29,33 +24,29 @@ const targets = [
   ['offset', 'An offset'],
 ] as const;
 
-const moveColumns: Column<Move>[] = [
-  { title: 'Partition', cell: ({ id }) => id },
-  { title: 'Now', kind: 'number', cell: ({ from }) => from },
-  { title: 'After the reset', kind: 'number', cell: ({ to }) => to },
+const idOf = ({ topic, partition }: PartitionReset): string => `${topic}/${partition}`;
+
+const resetColumns: Column<PartitionReset>[] = [
+  { title: 'Partition', cell: idOf },
+  { title: 'Now', kind: 'number', cell: ({ previousOffset }) => previousOffset ?? 'None' },
+  { title: 'After the reset', kind: 'number', cell: ({ offset }) => offset },
 ];
 
 export function ResetDialog({ groupId, partitions, members, onClose }: GroupProps) {
-  const { groups } = useClient().admin;
+  const { admin } = useClient();
   const [target, setTarget] = useState('earliest');
   /** `request` identifies the input, so that a reset is never applied with the preview of another. */
-  const [preview, setPreview] = useState<{ request: string; moves: readonly Move[] } | undefined>(undefined);
+  const [preview, setPreview] = useState<{ request: string; reset: GroupReset } | undefined>(undefined);
   const submit = async (values: FormValues) => {
     const position = positionOf(values);
-    const scope = values.text('scope');
-    const chosen = partitions.filter(({ id, topic }) => scope === '' || scope === topic || scope === id);
+    const scope = scopeOf(values.text('scope'), partitions);
     const request = JSON.stringify([position, scope]);
     const dryRun = preview?.request !== request;
-    const results = await groups.reset(groupId, position, { partitions: chosen, dryRun });
-    assertAllSucceeded(results, dryRun);
-    if (!dryRun) return `Reset the offsets of ${plural(results.length, 'partition')}.`;
-    const current = (await groups.describe(groupId)).lags.map(toPartitionLag);
-    const committed = new Map(current.map((each) => [each.id, each.committed]));
-    const moves = results.map(({ topic, partition, offset }) => {
-      const id = `${topic}/${partition}`;
-      return { id, from: Number(committed.get(id)), to: Number(offset) };
-    });
-    setPreview({ request, moves });
+    const { lags } = await admin.groups.describe(groupId);
+    const reset = await resetGroup(admin, { groupId, lags }, position, { ...scope, dryRun });
+    assertAllSucceeded(reset.partitions, dryRun);
+    if (!dryRun) return `Reset the offsets of ${plural(reset.partitions.length, 'partition')}.`;
+    setPreview({ request, reset });
     return undefined;
   };
   const scopes = [...new Set(partitions.map(({ topic }) => topic)), ...partitions.map(({ id }) => id)];
@@ -75,25 +66,27 @@ export function ResetDialog({ groupId, partitions, members, onClose }: GroupProp
       </div>
       {target === 'time' && <Field label="Local time" name="time" type="datetime-local" step="any" required />}
       {target === 'offset' && <Field label="Offset" name="offset" inputmode="numeric" pattern="[0-9]+" required />}
-      {preview && <Preview moves={preview.moves} />}
+      {preview && <Preview {...preview.reset} />}
     </FormDialog>
   );
 }
 
-function Preview({ moves }: { moves: readonly Move[] }) {
-  const skipped = sum(moves.map(({ from, to }) => Math.max(0, to - from)));
-  const repeated = sum(moves.map(({ from, to }) => Math.max(0, from - to)));
+function Preview({ partitions, effect }: GroupReset) {
   return (
     <>
       <div class="card">
-        <Table label="Preview" columns={moveColumns} rows={moves} keyOf={({ id }) => id} />
+        <Table label="Preview" columns={resetColumns} rows={partitions} keyOf={idOf} />
       </div>
-      <Notice tone="warning">
-        The group will skip {plural(skipped, 'record')} and process {formatCount(repeated)} again. Its current offsets
-        are not kept.
-      </Notice>
+      <Notice tone="warning">After the reset, the group {effect}. Its current offsets are not kept.</Notice>
     </>
   );
+}
+
+/** `choice` is the ID of a partition, a topic, or empty for all topics. */
+function scopeOf(choice: string, partitions: readonly PartitionLag[]): ResetOptions {
+  if (choice === '') return {};
+  const chosen = partitions.find(({ id }) => id === choice);
+  return chosen ? { partitions: [{ topic: chosen.topic, partition: chosen.partition }] } : { topics: [choice] };
 }
 
 function positionOf(values: FormValues): Position {

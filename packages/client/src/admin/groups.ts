@@ -46,8 +46,10 @@ export interface ListGroupsOptions extends CallBounds {
 }
 
 export interface ResetOptions extends CallBounds {
-  /** The partitions to reset. Default: all that `describe` lists in `lags`. */
+  /** The partitions to reset. Default, unless `topics` is given: all that `describe` lists in `lags`. */
   readonly partitions?: readonly PartitionRef[];
+  /** Also resets every partition of these topics, including those in which the group has not committed. */
+  readonly topics?: readonly string[];
   /** Returns the new offsets without storing them. Default: false. */
   readonly dryRun?: boolean;
 }
@@ -160,19 +162,26 @@ export class Groups {
    * Moves a group's committed offsets to `position`, and returns each partition's new offset or error. Kafka:
    * `alterConsumerGroupOffsets`.
    *
-   * @throws GROUP_NOT_EMPTY if the group has members, or GROUP_NOT_FOUND if it does not exist and `partitions` is not
-   * given.
+   * @throws GROUP_NOT_EMPTY if the group has members, or GROUP_NOT_FOUND if it does not exist and neither
+   * `partitions` nor `topics` is given.
    */
   async reset(groupId: string, position: Position, given: ResetOptions = {}): Promise<readonly CommitResult[]> {
     const options = checkCall('groups.reset()', given, {
       partitions: is.listOf(objectRule),
+      topics: is.listOf(is.string),
       dryRun: is.boolean,
     });
+    const topics = new Set(options.topics);
+    const partitions = (options.partitions ?? []).filter(({ topic }) => !topics.has(topic));
+    for (const topic of topics) {
+      const view = await this.#metadata.refresh(topic, this.#calls.bounds(options));
+      for (const { partition } of view.partitions) partitions.push({ topic, partition });
+    }
     const request = {
       clientId: this.#calls.clientId,
       groupId,
       position: toStartPosition(position),
-      partitions: (options.partitions ?? []).map(({ topic, partition }) => ({ topic, partition })),
+      partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
       dryRun: options.dryRun ?? false,
       inlineErrors: true,
     };

@@ -16,6 +16,7 @@ export {
 export { backupHealthOf, describeTopicBackup } from './backup.ts';
 export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';
 export { type CurrentValues, readCurrentValues } from './current-values.ts';
+export { type GroupReset, type PartitionReset, resetGroup } from './group-reset.ts';
 export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
 export {
