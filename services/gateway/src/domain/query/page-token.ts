@@ -32,9 +32,12 @@ export interface TokenScope {
 export interface Remainder {
   readonly ranges: OffsetRange[];
   readonly times: TimeRange;
+  /** For an event feed, the wall-clock time since which its rate limit is unused. */
+  readonly unusedSinceMs?: number | undefined;
 }
 
-export function encodePageToken(scope: TokenScope, { ranges, times }: Remainder, checksum: Checksum): Uint8Array {
+export function encodePageToken(scope: TokenScope, remainder: Remainder, checksum: Checksum): Uint8Array {
+  const { ranges, times, unusedSinceMs } = remainder;
   const cursorOf = (side: 'low' | 'high'): Uint8Array =>
     encodeCursor(
       ranges.map((range) => ({ topicId: range.topicId, partition: range.partition, nextOffset: range[side] })),
@@ -45,12 +48,12 @@ export function encodePageToken(scope: TokenScope, { ranges, times }: Remainder,
   writer.bytesField(PageTokenField.lows, cursorOf('low'));
   if (!scope.follows) writer.bytesField(PageTokenField.highs, cursorOf('high'));
   const [first] = ranges;
-  if (times.fromMs !== undefined && first !== undefined) {
-    writer.bytesField(
-      PageTokenField.from,
-      encodeCursor([{ topicId: first.topicId, partition: 0, nextOffset: times.fromMs }], checksum),
-    );
-  }
+  const writeTime = (field: number, ms: number | undefined): void => {
+    if (ms === undefined || first === undefined) return;
+    writer.bytesField(field, encodeCursor([{ topicId: first.topicId, partition: 0, nextOffset: ms }], checksum));
+  };
+  writeTime(PageTokenField.from, times.fromMs);
+  writeTime(PageTokenField.unusedSince, unusedSinceMs);
   if (times.untilMs !== undefined) writer.varintField(PageTokenField.until, times.untilMs + 1);
   return writer.finish();
 }
@@ -86,7 +89,9 @@ export function decodePageToken(token: Uint8Array, name: string, scope: TokenSco
     return { topic, topicId, partition, low, high };
   });
   if (new Set(ranges.map(({ topicId, partition }) => `${topicId}:${partition}`)).size < ranges.length) throw corrupt;
-  return { ranges, times: { fromMs: cursors.get(PageTokenField.from)?.[0]?.nextOffset, untilMs } };
+  const timeIn = (field: number): number | undefined => cursors.get(field)?.[0]?.nextOffset;
+  const times = { fromMs: timeIn(PageTokenField.from), untilMs };
+  return { ranges, times, unusedSinceMs: timeIn(PageTokenField.unusedSince) };
 }
 
 function fingerprintOf({ topics, partitions, isBackward, follows }: TokenScope, checksum: Checksum): number {

@@ -6,8 +6,9 @@ import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { SubscriptionRequest } from '@fleetmq/gen/streaming/stream';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
-import { type Clock, concatBytes, DomainError, TokenBucket } from '@fleetmq/shared';
+import { type Clock, concatBytes, DomainError } from '@fleetmq/shared';
 import { type ClusterChange, eventCategories } from '../../domain/query/cluster-changes.ts';
+import { FeedLimit } from '../../domain/query/feed-limit.ts';
 import { encodeEvent, encodeRecordEvent } from '../../wire/query.ts';
 import { atLatest } from '../routing/offset-calls.ts';
 import { subscribeToGroups } from './group-changes.ts';
@@ -75,14 +76,15 @@ class RecordFeed {
   readonly #scanner: Scanner;
   readonly #call: OpenCall;
   readonly #clock: Clock;
-  readonly #rate: number;
+  readonly #limit: FeedLimit;
   #cursorSentAtMs = 0;
 
   constructor(scanner: Scanner, call: OpenCall, clock: Clock, { recordsPerSecondMax }: SubscriptionRequest) {
     this.#scanner = scanner;
     this.#call = call;
     this.#clock = clock;
-    this.#rate = recordsPerSecondMax || defaultRate;
+    const unusedMs = scanner.unusedSinceMs === undefined ? 0 : clock.wallMs() - scanner.unusedSinceMs;
+    this.#limit = new FeedLimit(recordsPerSecondMax || defaultRate, unusedMs, clock.monotonicMs());
   }
 
   heartbeat(): Uint8Array {
@@ -92,26 +94,25 @@ class RecordFeed {
 
   async *events(): AsyncGenerator<FeedEvent> {
     const scanner = this.#scanner;
-    const bucket = new TokenBucket({ burst: this.#rate, perSecond: this.#rate }, this.#clock.monotonicMs());
-    const matchesMax = (): number => Math.floor(bucket.balance(this.#clock.monotonicMs()));
+    const matchesMax = (): number => this.#limit.available(this.#clock.monotonicMs());
     while (!this.#call.context.draining.aborted) {
       if (this.#heartbeatInMs() <= 0) yield 'heartbeat';
       const waitMs = Math.max(0, Math.min(intervalMs.poll, this.#heartbeatInMs()));
       await scanner.read({ matchesMax, skipsExcess: true, waitMs });
       this.#call.hold(scanner.bufferedBytes);
-      yield* this.#matches(bucket);
+      yield* this.#matches();
       this.#call.hold(0);
     }
     yield 'heartbeat';
     throw drained();
   }
 
-  *#matches(bucket: TokenBucket): Generator<FeedEvent> {
+  *#matches(): Generator<FeedEvent> {
     const scanner = this.#scanner;
     let event: Uint8Array = new Uint8Array(0);
     for (let next = scanner.take(); next !== undefined;) {
       event = encodeRecordEvent(next.source, next.match.offset, next.match.content as Uint8Array);
-      bucket.take(this.#clock.monotonicMs());
+      this.#limit.take(this.#clock.monotonicMs());
       next = this.#call.context.draining.aborted ? undefined : scanner.take();
       yield next === undefined ? concatBytes([event, encodeEvent(this.#checkpoint())]) : event;
     }
@@ -129,7 +130,7 @@ class RecordFeed {
   #checkpoint() {
     const { totals } = this.#scanner;
     const fields = {
-      cursor: this.#scanner.token(),
+      cursor: this.#scanner.token(Math.max(0, Math.round(this.#clock.wallMs() - this.#limit.unusedMs))),
       skipped: BigInt(totals.skippedRecords + totals.deletedOffsets),
       failedRecords: BigInt(totals.failedRecords),
       firstFailure: totals.firstFailure,

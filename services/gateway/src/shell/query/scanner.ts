@@ -140,10 +140,18 @@ export class Scanner {
     return this.#scans.reduce((sum, scan) => sum + scan.bufferedBytes, 0);
   }
 
+  /** The value that was passed to `token`, if this scanner has resumed from that token. */
+  get unusedSinceMs(): number | undefined {
+    return this.#selection.unusedSinceMs;
+  }
+
   /** Returns a token that resumes after the matches that have been taken. */
-  token(): Uint8Array {
+  token(unusedSinceMs?: number): Uint8Array {
     const ranges = this.#scans.map((scan) => scan.remainder);
-    return this.#selection.tokenOf(this.#selection.params.mode === 'backward' ? ranges.reverse() : ranges);
+    return this.#selection.tokenOf(
+      this.#selection.params.mode === 'backward' ? ranges.reverse() : ranges,
+      unusedSinceMs,
+    );
   }
 
   /** Switches to live data. Call it when `isAtEnd` is true. */

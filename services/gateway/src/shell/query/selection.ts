@@ -44,6 +44,8 @@ export class Selection {
   readonly params: SelectionParams;
   /** Set by `initialRanges`. A subscription has none: like a consumer, it uses a time only to find its first offset. */
   times: TimeRange = {};
+  /** From the cursor of an event feed that has resumed. */
+  unusedSinceMs: number | undefined;
   readonly #deps: SelectionDeps;
   readonly #scope: TokenScope;
   readonly #context: FetchContext;
@@ -135,15 +137,16 @@ export class Selection {
     });
   }
 
-  tokenOf(ranges: OffsetRange[]): Uint8Array {
-    return encodePageToken(this.#scope, { ranges, times: this.times }, this.#deps.checksum);
+  tokenOf(ranges: OffsetRange[], unusedSinceMs?: number): Uint8Array {
+    return encodePageToken(this.#scope, { ranges, times: this.times, unusedSinceMs }, this.#deps.checksum);
   }
 
   async #resumedRanges(): Promise<OffsetRange[]> {
     const { token, mode } = this.params;
     const name = mode === 'live' ? 'cursor' : 'page_token';
-    const { ranges, times } = decodePageToken(token, name, this.#scope, this.#deps.checksum);
+    const { ranges, times, unusedSinceMs } = decodePageToken(token, name, this.#scope, this.#deps.checksum);
     this.times = times;
+    this.unusedSinceMs = unusedSinceMs;
     if (ranges.length > partitionsMax) throw new DomainError('INVALID_REQUEST', `the ${name} has too many partitions`);
     // The gateway that issued the token may have had newer metadata.
     await this.#deps.upstreams.lookFor(ranges);
