@@ -13,6 +13,7 @@ import { isDark, toggleTheme } from './state/page.ts';
 import { useResource } from './state/resource.ts';
 import { href, route } from './state/route.ts';
 import { Icon, IconButton } from './ui/icon.tsx';
+import { LateOutcomes } from './ui/late-outcomes.tsx';
 import { Brand } from './ui/layout.tsx';
 import { Failure, Loading, Notice, Toasts, toast } from './ui/states.tsx';
 
@@ -75,6 +76,7 @@ function Shell({ identity }: { identity: Identity }) {
       </header>
       <main ref={main} tabIndex={-1}>
         <ConnectionNotice />
+        <LateOutcomes />
         <Screen key={screen} section={section} name={name} identity={identity} />
       </main>
       <Toasts />

@@ -106,11 +106,17 @@ export function DeleteGroupDialog({ groupId, partitions, members, onClose }: Gro
   const { groups } = useClient().admin;
   const remove = async () => {
     await groups.delete(groupId);
-    navigate(['groups']);
     return `Deleted group ${groupId}.`;
   };
   return (
-    <FormDialog title="Delete this group?" action="Delete group" isDestructive onSubmit={remove} onClose={onClose}>
+    <FormDialog
+      title="Delete this group?"
+      action="Delete group"
+      isDestructive
+      onSubmit={remove}
+      onDone={() => navigate(['groups'])}
+      onClose={onClose}
+    >
       <MembersWarning count={members.length} />
       <p>
         This permanently deletes the committed offsets of <strong>{groupId}</strong> in{' '}

@@ -2,7 +2,7 @@
 import { type AnyJob, formatJob, undecoded } from '@fleetmq/client/formats';
 import type { Client, JobPosition } from '@fleetmq/client/web';
 import { useClient } from '../state/client.ts';
-import { type Closable, FormDialog } from '../ui/dialog.tsx';
+import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Field, type FormValues, Select } from '../ui/form.tsx';
 import { ContentFields, contentsIn } from './fields.tsx';
 
@@ -30,22 +30,30 @@ export function positionIn(text: string): JobPosition | undefined {
   return offset === undefined ? undefined : { partition: Number(partition), offset: Number(offset) };
 }
 
-function findJob(client: Client, name: string, values: FormValues): Promise<AnyJob | undefined> {
+/** Text in the form `PARTITION:OFFSET` is also tried as a position if no job has it as its ID. */
+async function findJob(
+  client: Client,
+  name: string,
+  values: FormValues,
+  signal: AbortSignal,
+): Promise<AnyJob | undefined> {
+  const queue = client.queue(name, undecoded);
   const text = values.text('job');
-  if (values.text('by') === 'Job ID')
-    return client
-      .queue(name, undecoded)
-      .job(text)
-      .then((job) => job && { ...job, id: text });
   const position = positionIn(text);
+  if (values.text('by') === 'Job ID') {
+    const job = await queue.job(text, { signal });
+    if (job !== undefined) return { ...job, id: text };
+    if (position === undefined || !text.includes(':')) return undefined;
+  }
   if (position === undefined) throw new Error('A position is PARTITION:OFFSET, or OFFSET for partition 0.');
-  return client.queue(name, undecoded).job(position);
+  return await queue.job(position, { signal });
 }
 
 export function FindJobDialog({ name, onFound, onClose }: Closable & { name: string; onFound: (job: AnyJob) => void }) {
   const client = useClient();
+  const signal = useCloseSignal();
   const find = async (values: FormValues) => {
-    const job = await findJob(client, name, values);
+    const job = await findJob(client, name, values, signal);
     if (job === undefined)
       throw new Error('The queue does not know this job. It forgets finished jobs unless it keeps their results.');
     onClose();

@@ -26,11 +26,16 @@ export function CreateQueueDialog({ onClose }: Closable) {
       priorityLevels: values.number('priorityLevels'),
       runningLimit: values.number('runningLimit'),
     });
-    navigate(['queues', name]);
     return `Created queue ${name}.`;
   };
   return (
-    <FormDialog title="Create a queue" action="Create" onSubmit={create} onClose={onClose}>
+    <FormDialog
+      title="Create a queue"
+      action="Create"
+      onSubmit={create}
+      onDone={(values) => navigate(['queues', values.text('name')])}
+      onClose={onClose}
+    >
       <Field label="Name" name="name" required />
       <div class="fields">
         <Field label="Attempts" name="attempts" type="number" min={1} placeholder="3" hint="Before a job is dead" />
@@ -185,11 +190,17 @@ export function ChangeJobsDialog({ name, action, jobs, onDone, onClose }: Change
     const { count, skipped } = await admin.queues[action](name, 'dead' in jobs ? 'dead' : [jobs]);
     const reason = isRetry ? 'is no longer dead or delayed, or a newer job has replaced it' : 'has finished';
     if (!('dead' in jobs) && skipped.length > 0) throw new Error(`Nothing was changed, because ${what} ${reason}.`);
-    onDone?.();
     return `${isRetry ? 'Retried' : 'Discarded'} ${plural(count, 'job')}.`;
   };
   return (
-    <FormDialog title={`${verb} ${what}?`} action={verb} isDestructive={!isRetry} onSubmit={change} onClose={onClose}>
+    <FormDialog
+      title={`${verb} ${what}?`}
+      action={verb}
+      isDestructive={!isRetry}
+      onSubmit={change}
+      onDone={onDone}
+      onClose={onClose}
+    >
       <p>
         {'dead' in jobs && `The queue has ${plural(jobs.dead, 'dead job')}. `}
         {isRetry

@@ -77,11 +77,17 @@ function ScheduleDrawer({ name, schedule, onClose }: Closable & { name: string; 
   const [dialog, open] = useDialog();
   const remove = async () => {
     await client.queue(name).unschedule(id);
-    onClose();
     return `Removed schedule ${escapeText(id)}.`;
   };
   const confirm = (close: () => void) => (
-    <FormDialog title="Remove this schedule?" action="Remove schedule" isDestructive onSubmit={remove} onClose={close}>
+    <FormDialog
+      title="Remove this schedule?"
+      action="Remove schedule"
+      isDestructive
+      onSubmit={remove}
+      onDone={onClose}
+      onClose={close}
+    >
       <p>The jobs that it has added stay in the queue. An application that sets it at startup will create it again.</p>
     </FormDialog>
   );

@@ -34,11 +34,16 @@ export function CreateTopicDialog({ onClose }: Closable) {
       ...(replicationFactor !== undefined && { replicationFactor }),
       config: Object.fromEntries(settings),
     });
-    navigate(['topics', name]);
     return `Created topic ${name}.`;
   };
   return (
-    <FormDialog title="Create a topic" action="Create" onSubmit={create} onClose={onClose}>
+    <FormDialog
+      title="Create a topic"
+      action="Create"
+      onSubmit={create}
+      onDone={(values) => navigate(['topics', values.text('name')])}
+      onClose={onClose}
+    >
       <Field label="Name" name="name" required />
       <div class="fields">
         <Field label="Partitions" name="partitions" type="number" min={1} placeholder="1" />
@@ -102,7 +107,6 @@ export function DeleteTopicDialog({ kind, name, contents, onClose }: DeleteProps
         (failure) => !hasCode(failure, 'UNAUTHORIZED'),
       ));
     await (kind === 'queue' ? admin.queues.delete(name) : admin.topics.delete(name));
-    navigate([`${kind}s`]);
     return `Deleted ${kind} ${name}.${hasFailed ? ' Its last records may not be in the backup.' : ''}`;
   };
   return (
@@ -112,6 +116,7 @@ export function DeleteTopicDialog({ kind, name, contents, onClose }: DeleteProps
       isDestructive
       confirmName={name}
       onSubmit={remove}
+      onDone={() => navigate([`${kind}s`])}
       onClose={onClose}
     >
       <p>

@@ -4,6 +4,7 @@ import { useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { reloadAll } from '../state/resource.ts';
 import { Button, Field, Form, type FormValues } from './form.tsx';
 import { IconButton } from './icon.tsx';
+import { showLateOutcome } from './late-outcomes.tsx';
 import { toast } from './states.tsx';
 
 export interface Closable {
@@ -18,7 +19,10 @@ type Render<Live> = (onClose: () => void, latest: Live) => ComponentChildren;
  */
 export function useDialog<Live = void>(live?: Live): [ComponentChildren, (render: Render<Live>) => void] {
   const [render, setRender] = useState<Render<Live> | undefined>(undefined);
-  const dialog = useMemo(() => render?.(() => setRender(undefined), live as Live), [render, live]);
+  // A dialog may report its closing after the next one has opened.
+  const close = (): void =>
+    setRender((current: Render<Live> | undefined) => (current === render ? undefined : current));
+  const dialog = useMemo(() => render?.(close, live as Live), [render, live]);
   return [dialog, (next) => setRender(() => next)];
 }
 
@@ -59,20 +63,28 @@ interface FormDialogProps extends Closable {
   readonly confirmName?: string;
   /** Makes the change, and returns a sentence that reports it. Undefined keeps the dialog open. */
   readonly onSubmit: (values: FormValues) => Promise<string | undefined>;
+  /** Leads the user on after the change, for example to another screen. It is not called if they have closed the dialog. */
+  readonly onDone?: ((values: FormValues) => void) | undefined;
   readonly onInput?: () => void;
   readonly children: ComponentChildren;
 }
 
 export function FormDialog(props: FormDialogProps) {
-  const { title, action, kind, isDestructive, confirmName, onSubmit, onInput, onClose, children } = props;
+  const { title, action, kind, isDestructive, confirmName, onSubmit, onDone, onInput, onClose, children } = props;
+  const closing = useCloseSignal();
   const submit = async (values: FormValues): Promise<void> => {
     if (confirmName !== undefined && values.text('confirmation') !== confirmName) {
       throw new Error(`Type ${confirmName} to confirm.`);
     }
-    const outcome = await onSubmit(values);
+    const work = onSubmit(values);
+    const showLater = (): void => void showLateOutcome(title.replace(/\?$/, ''), work);
+    closing.addEventListener('abort', showLater);
+    const outcome = await work.finally(() => closing.removeEventListener('abort', showLater));
     if (outcome === undefined) return;
-    toast(outcome);
     reloadAll();
+    if (closing.aborted) return;
+    toast(outcome);
+    onDone?.(values);
     onClose();
   };
   const actions = (isBusy: boolean) => (
