@@ -1,4 +1,4 @@
-/** Imports a file as a bulk load. The load is named after the file, so importing it again resumes instead of duplicating. */
+/** Imports a file as a bulk load. Importing it again resumes instead of duplicating. */
 import { LoadError, type LoadProgress } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatBytes, plural } from '../format.ts';
@@ -8,6 +8,7 @@ import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Checkbox, Field, type FormValues } from '../ui/form.tsx';
 import { type Choices, ImportFields, readOptionsOf } from './import-options.tsx';
 import { ImportPreview, usePreview } from './import-preview.tsx';
+import { LoadIds } from './load-ids.ts';
 import { refreshRecords } from './search.ts';
 
 export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
@@ -17,6 +18,7 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
   /** After a lost connection, the last chunk may have been stored without a response. */
   const [isUncertain, setIsUncertain] = useState(false);
   const [file, setFile] = useState<File | undefined>(undefined);
+  const [isNew, setIsNew] = useState(false);
   const [choices, setChoices] = useState<Choices>({});
   const change = (changes: Choices): void => setChoices({ ...choices, ...changes });
   const reading = usePreview(file, choices);
@@ -24,11 +26,15 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
     if (file === undefined) return undefined;
     setProgress(undefined);
     setIsUncertain(false);
+    const ids = new LoadIds(topic, file);
+    if (isNew) ids.startNew();
+    // The next attempt resumes this import.
+    setIsNew(false);
     const { records, earlierRecords } = await client
       .load(topic, file, {
         ...(await readOptionsOf(file, choices)),
         key: values.text('key') || undefined,
-        loadId: values.has('again') ? undefined : `console:${[...file.name].slice(-60).join('')}`,
+        loadId: ids.current,
         signal,
         onProgress: setProgress,
       })
@@ -36,6 +42,7 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
         // The rows before an invalid one are stored, and only the error reports them.
         if (error instanceof LoadError) setProgress(error.progress);
         setIsUncertain(isTransient(error));
+        if (error instanceof LoadError && (signal.aborted || isTransient(error))) throw interruption(error);
         // The preview offers the remedies in the dialog's own terms.
         if (error instanceof LoadError && error.remedies.length > 0) throw new Error(error.problem);
         if (!hasCode(error, 'DUPLICATE_REQUEST')) throw error;
@@ -44,6 +51,7 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
         );
       })
       .finally(refreshRecords);
+    ids.finish();
     const earlier =
       earlierRecords === 0 ? '' : ` An earlier import of this file stored ${plural(earlierRecords, 'record')}.`;
     return `Imported ${plural(records - earlierRecords, 'record')}.${earlier}`;
@@ -59,7 +67,7 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
       />
       <ImportFields choices={choices} format={reading.format} onChange={change} />
       {file && <ImportPreview {...reading} onChange={change} />}
-      <Checkbox label="Start a new import instead of resuming" name="again" />
+      <Checkbox label="Start a new import instead of resuming" checked={isNew} onChange={() => setIsNew(!isNew)} />
       {progress !== undefined && (
         <div role="status">
           <progress aria-label="Import progress" value={progress.bytes} max={progress.totalBytes || 1} />
@@ -74,4 +82,10 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
       )}
     </FormDialog>
   );
+}
+
+function interruption(error: LoadError): Error {
+  const cause = hasCode(error, 'CANCELLED') ? '' : `\n${error.message}`;
+  const stored = plural(error.progress.records, 'record');
+  return new Error(`The import stopped with at least ${stored} stored. Import the file again to resume.${cause}`);
 }
