@@ -91,7 +91,7 @@ export type {
 } from './admin/schemas.ts';
 export type { InvitationStatus, ServerInvitation, ServerListing, ServerStatus, Servers } from './admin/servers.ts';
 export type { Topics } from './admin/topics.ts';
-export type { ListTransactionsOptions, Transactions } from './admin/transactions.ts';
+export type { AbortTransactionOptions, ListTransactionsOptions, Transactions } from './admin/transactions.ts';
 export type {
   AddControllerOptions,
   ClusterDescription,

@@ -54,15 +54,20 @@ export async function abortTransaction(terminal: Terminal, id: string, options: 
   const action = `abort the open transaction of ${id}`;
   requireConfirmable(terminal, options, action);
   await withClient(terminal, options, async ({ admin }) => {
-    const { partitions } = await admin.transactions.describe(id);
+    const { transaction, partitions } = await admin.transactions.describe(id);
     const plan = {
       action: `${action} and discard its writes to ${countOf(partitions.length, 'partition')}`,
       plain: { transactionalId: id, aborted: false, partitions: partitions.length },
     };
     if (!(await confirm(terminal, options, plan))) return;
-    const aborted = await admin.transactions.abort(id);
+    // The producer may have begun another transaction while the user was reading the prompt.
+    const isOpen = transaction?.state === 'open' || transaction?.state === 'aborting';
+    const aborted = isOpen && (await admin.transactions.abort(id, { only: transaction }));
+    const unchanged = isOpen
+      ? `the transaction of ${id} has already ended, so nothing was aborted`
+      : `${id} has no open transaction`;
     await printOne(terminal, options.output, { transactionalId: id, aborted }, () => [
-      aborted ? `the transaction of ${id} is aborted` : `${id} has no open transaction`,
+      aborted ? `the transaction of ${id} is aborted` : unchanged,
     ]);
   });
 }

@@ -8,7 +8,7 @@ import { type Closable, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { ParamCheckbox, SearchBox, useSearch } from '../ui/form.tsx';
 import { GuardedButton } from '../ui/guarded-button.tsx';
 import { Badge, Card, Facts, Page } from '../ui/layout.tsx';
-import { Empty, Loaded, NoneVisible } from '../ui/states.tsx';
+import { Empty, Loaded, NoneVisible, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 
 export function TransactionList() {
@@ -23,13 +23,13 @@ export function TransactionList() {
   );
   const matches = useSearch();
   const [dialog, open] = useDialog();
-  const abortButton = ({ transactionalId: id, state }: TransactionSummary) =>
-    state === 'open' && (
+  const abortButton = (transaction: TransactionSummary) =>
+    transaction.state === 'open' && (
       <GuardedButton
-        needs={['WRITE', 'transactional_id', id]}
+        needs={['WRITE', 'transactional_id', transaction.transactionalId]}
         class="link"
-        aria-label={`Abort ${id}`}
-        onClick={() => open((onClose) => <AbortDialog id={id} onClose={onClose} />)}
+        aria-label={`Abort ${transaction.transactionalId}`}
+        onClick={() => open((onClose) => <AbortDialog only={transaction} onClose={onClose} />)}
       >
         Abort
       </GuardedButton>
@@ -82,11 +82,16 @@ export function TransactionList() {
   );
 }
 
-function AbortDialog({ id, onClose }: Closable & { id: string }) {
+function AbortDialog({ only, onClose }: Closable & { only: TransactionSummary }) {
+  const id = only.transactionalId;
   const { transactions } = useClient().admin;
   const description = useResource(id, (_, signal) => transactions.describe(id, { signal }));
   const abort = async () =>
-    (await transactions.abort(id)) ? `Aborted the transaction of ${id}.` : `${id} had no open transaction.`;
+    (await transactions.abort(id, { only }))
+      ? `Aborted the transaction of ${id}.`
+      : `The transaction of ${id} had already ended, so nothing was aborted.`;
+  const isStillOpen = (current: TransactionSummary | undefined): boolean =>
+    current?.state === 'open' && current.producerId === only.producerId && current.producerEpoch === only.producerEpoch;
   return (
     <FormDialog
       title="Abort this transaction?"
@@ -100,12 +105,16 @@ function AbortDialog({ id, onClose }: Closable & { id: string }) {
         call fails.
       </p>
       <Loaded resource={description}>
-        {({ partitions, groups }) => (
-          <Facts
-            kind="list"
-            facts={{ Partitions: formatPartitions(partitions) || 'None', Groups: groups.join(', ') || 'None' }}
-          />
-        )}
+        {({ transaction, partitions, groups }) =>
+          isStillOpen(transaction) ? (
+            <Facts
+              kind="list"
+              facts={{ Partitions: formatPartitions(partitions) || 'None', Groups: groups.join(', ') || 'None' }}
+            />
+          ) : (
+            <Notice>This transaction has ended in the meantime.</Notice>
+          )
+        }
       </Loaded>
     </FormDialog>
   );

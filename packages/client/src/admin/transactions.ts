@@ -10,6 +10,7 @@ import { is } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
+import { objectRule } from './arguments.ts';
 import { type AdminCalls, allPages } from './calls.ts';
 
 export interface ListTransactionsOptions extends CallBounds {
@@ -19,6 +20,14 @@ export interface ListTransactionsOptions extends CallBounds {
   readonly openOnly?: boolean;
   /** Called for each corrupt partition of `__transactions`, whose IDs the list lacks. By default, the call fails instead. */
   readonly onMissing?: (missing: { readonly partition: number; readonly reason: string }) => void;
+}
+
+export interface AbortTransactionOptions extends CallBounds {
+  /**
+   * Aborts only this transaction, as `list` or `describe` returned it while it was open, and never the producer's next
+   * one. Default: whichever is open.
+   */
+  readonly only?: Pick<TransactionSummary, 'producerId' | 'producerEpoch'> | undefined;
 }
 
 const pageSize = 1_000;
@@ -82,10 +91,11 @@ export class Transactions {
    *
    * @throws UNKNOWN_PRODUCER.
    */
-  async abort(transactionalId: string, options: CallBounds = {}): Promise<boolean> {
+  async abort(transactionalId: string, options: AbortTransactionOptions = {}): Promise<boolean> {
     checkArgument('transactionalId', transactionalId, is.string);
-    const bounds = checkBounds('transactions.abort()', options);
-    const request = { clientId: this.#calls.clientId, transactionalId };
+    const { only, ...bounds } = checkCall('transactions.abort()', options, { only: objectRule });
+    const selection = only && { only: { producerId: only.producerId, producerEpoch: only.producerEpoch } };
+    const request = { clientId: this.#calls.clientId, transactionalId, ...selection };
     const { aborted } = await this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.forceAbortTransaction, request, call), transactionalId),
     );

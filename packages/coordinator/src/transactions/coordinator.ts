@@ -246,11 +246,17 @@ export class TransactionCoordinator {
 
   /**
    * Aborts the open transaction on behalf of an operator. The result is true if a transaction was open or already
-   * aborting. Throws UNKNOWN_PRODUCER.
+   * aborting. With `only`, any other transaction is left alone, and the result is also true if that one was the last to
+   * end and was aborted. Throws UNKNOWN_PRODUCER.
    */
-  forceAbort(transactionalId: string): TransactionDecision<boolean> {
+  forceAbort(transactionalId: string, only?: ProducerIdentity): TransactionDecision<boolean> {
     assertCoordinatedId(transactionalId, 'transactional_id');
     const known = this.producerOf(transactionalId);
+    if (only !== undefined && only.producerId !== known.producerId) return { answer: false, records: [] };
+    if (only !== undefined && only.producerEpoch !== known.producerEpoch) {
+      const { ended } = known;
+      return { answer: ended?.producerEpoch === only.producerEpoch && ended.outcome === 'aborted', records: [] };
+    }
     if (known.phase !== 'open') return { answer: known.phase === 'aborting', records: [] };
     return { answer: true, records: [recordOf(interrupted(known))] };
   }

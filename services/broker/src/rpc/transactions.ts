@@ -89,7 +89,7 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
       });
     },
     async forceAbortTransaction(request, { signal }) {
-      const aborted = await transactions.forceAbort(request.transactionalId, { listener, signal });
+      const aborted = await transactions.forceAbort(request.transactionalId, request.only, { listener, signal });
       return create(ForceAbortTransactionResponseSchema, { aborted });
     },
   };

@@ -169,9 +169,13 @@ export class Transactions implements Disposable {
   }
 
   /** Returns whether there was a transaction to abort. */
-  async forceAbort(transactionalId: string, { listener, signal }: TransactionCall): Promise<boolean> {
+  async forceAbort(
+    transactionalId: string,
+    only: ProducerIdentity | undefined,
+    { listener, signal }: TransactionCall,
+  ): Promise<boolean> {
     const host = await this.#hostOf(transactionalId, listener);
-    const isAborted = await host.call((coordinator) => coordinator.forceAbort(transactionalId));
+    const isAborted = await host.call((coordinator) => coordinator.forceAbort(transactionalId, only));
     if (isAborted && !signal.aborted) await this.#options.ends.finish(host, transactionalId);
     return isAborted;
   }
