@@ -8,14 +8,14 @@ import { LoginScreen } from './session/login-screen.tsx';
 import { endSession, logOut, session, startSession } from './session/session.ts';
 import { ClientContext } from './state/client.ts';
 import { isGatewayLost } from './state/connection.ts';
-import { hasCode, messageOf } from './state/errors.ts';
+import { hasCode } from './state/errors.ts';
 import { isDark, toggleTheme } from './state/page.ts';
 import { useResource } from './state/resource.ts';
 import { href, route } from './state/route.ts';
 import { Icon, IconButton } from './ui/icon.tsx';
 import { LateOutcomes } from './ui/late-outcomes.tsx';
 import { Brand } from './ui/layout.tsx';
-import { Failure, Loading, Notice, Toasts, toast } from './ui/states.tsx';
+import { Failure, Loading, Notice, Toasts } from './ui/states.tsx';
 
 const sections = [
   { name: 'overview', title: 'Overview' },
@@ -108,7 +108,6 @@ function LazyScreen(props: ScreenProps) {
 function Account({ identity: { principal, method } }: { identity: Identity }) {
   const dark = isDark.use();
   const name = method === 'none' ? 'Open cluster' : principal.replace(/^User:(oidc:[^#]*#)?/, '');
-  const warn = (error: unknown) => toast(`Could not log out: ${messageOf(error)}`);
   return (
     <div class="account">
       <span class="clip" title={principal}>
@@ -120,7 +119,7 @@ function Account({ identity: { principal, method } }: { identity: Identity }) {
         onClick={toggleTheme}
       />
       {(method === 'password' || method === 'oidc') && (
-        <IconButton icon="logout" label="Log out" onClick={() => void logOut().catch(warn)} />
+        <IconButton icon="logout" label="Log out" onClick={() => void logOut()} />
       )}
     </div>
   );

@@ -31,6 +31,8 @@ export function useIsSecured(): boolean {
 }
 
 const retryAfterMs = 2_000;
+const unrevokedNotice =
+  'You are logged out in this browser. The cluster did not confirm that, so a copy of your token would work until it expires.';
 
 function createClient(token?: string): Promise<Client> {
   const auth = token === undefined ? undefined : { token };
@@ -50,11 +52,8 @@ export function startSession(): void {
       if (session.value.step === 'login') void reopenSession();
     },
     onLogout() {
-      if (!hasLogin()) return;
       // This tab's token may be another one than the token that was revoked.
-      void revokeToken()
-        .catch(() => undefined)
-        .then(() => endSession('You logged out in another tab.'));
+      if (hasLogin()) void leaveSession('You logged out in another tab.');
     },
   });
   // The response normally arrives before the gateway's, so the login form is not shown in between.
@@ -111,17 +110,27 @@ async function finishOidcLogin(provider: OidcProvider | undefined): Promise<stri
   }
 }
 
-/** The cluster cannot revoke a token from an OIDC provider, so that is only forgotten. */
-async function revokeToken(): Promise<void> {
-  const current = session.value;
-  if (current.step === 'ready' && current.identity.method === 'password') await current.client.logout();
+/** Logs out in every tab. */
+export function logOut(): Promise<void> {
+  announceLogout();
+  return leaveSession();
 }
 
-/** Logs out in every tab. */
-export async function logOut(): Promise<void> {
-  await revokeToken();
-  announceLogout();
-  await endSession();
+/**
+ * Forgets the token before it tries to revoke it, so that a logout does not depend on the gateway. The cluster cannot
+ * revoke a token from an OIDC provider.
+ */
+async function leaveSession(notice?: string): Promise<void> {
+  const current = session.value;
+  if (current.step !== 'ready' || current.identity.method !== 'password') return await endSession(notice);
+  discardToken();
+  session.value = { step: 'connecting' };
+  const isRevoked = await current.client.logout().then(
+    () => true,
+    (error: unknown) => hasCode(error, 'UNAUTHENTICATED'),
+  );
+  current.client.close().catch(() => undefined);
+  await openSession(isRevoked ? notice : unrevokedNotice);
 }
 
 export function endSession(notice?: string): Promise<void> {
