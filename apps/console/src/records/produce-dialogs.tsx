@@ -21,20 +21,17 @@ export function ProduceDialog({ topic: { name, partitionCount }, onClose }: Clos
   const { schema, codec } = useTopicSchema();
   const [value, setValue] = useState('');
   const [isTombstone, setIsTombstone] = useState(false);
-  const produce = async (values: FormValues) => {
-    const outcome = await send(client, {
+  const produce = async (values: FormValues) =>
+    await send(client, {
       topic: name,
       value: isTombstone ? null : (codec?.encode(value) ?? value),
       key: values.text('key') || undefined,
       partition: values.number('partition'),
       headers: values.pairs('headers'),
     });
-    refreshRecords();
-    return outcome;
-  };
   const isBrokenJson = /^\s*[[{]/.test(value) && !isJson(value);
   return (
-    <FormDialog title="Produce a record" action="Send" onSubmit={produce} onClose={onClose}>
+    <FormDialog title="Produce a record" action="Send" onSubmit={produce} onDone={refreshRecords} onClose={onClose}>
       <TextArea
         label="Value"
         rows={7}
@@ -80,8 +77,11 @@ export function ResendDialog({ record, onClose }: Closable & { record: QueryReco
       headers: record.headers,
     });
   };
+  const showCopy = (values: FormValues): void => {
+    if (values.text('topic') === record.topic) refreshRecords();
+  };
   return (
-    <FormDialog title="Resend this record" action="Send" onSubmit={resend} onClose={onClose}>
+    <FormDialog title="Resend this record" action="Send" onSubmit={resend} onDone={showCopy} onClose={onClose}>
       <p>The copy has the same key, value and headers, and a new timestamp. Consumers process it as a new record.</p>
       <Field label="To topic" name="topic" defaultValue={record.topic} required />
     </FormDialog>
