@@ -1,6 +1,6 @@
 /** `fleetmq queue add`, `jobs`, `retry` and `discard`. */
 import type { ChangedJobs, Client, JobOptions, JobPage, JobPosition, JobState } from '@fleetmq/client';
-import { formatJob } from '@fleetmq/client/formats';
+import { describeChanged, formatJob } from '@fleetmq/client/formats';
 import { jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import type { Pair } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
@@ -136,8 +136,8 @@ export async function retryJobs(
   const wanted = id === undefined ? selectionIn(jobs, options) : { id };
   await withQueue(terminal, options, name, async (client) => {
     const selection = wanted !== 'dead' && 'id' in wanted ? [await findJob(client, name, wanted.id)] : wanted;
-    const { count, skipped } = await client.admin.queues.retry(name, selection);
-    const changed = { count, skipped: selection === 'dead' ? [] : skipped };
+    const retried = await client.admin.queues.retry(name, selection);
+    const changed = selection === 'dead' ? { ...retried, skipped: [] } : retried;
     await report(terminal, options, name, changed, {
       verb: 'retried',
       rule: await whyNotRetried(client, name, changed.skipped),
@@ -223,9 +223,10 @@ async function report(
   terminal: Terminal,
   options: CommonOptions,
   name: string,
-  { count, skipped }: ChangedJobs,
+  changed: ChangedJobs,
   { verb, rule }: { readonly verb: string; readonly rule: string },
 ): Promise<void> {
-  await sayDone(terminal, options, `${verb} ${countOf(count, 'job')}`, { queue: name, count, skipped });
+  const { skipped } = changed;
+  await sayDone(terminal, options, `${verb} ${describeChanged(changed, 'all dead jobs')}`, { queue: name, ...changed });
   if (skipped.length > 0) throw jobsFailure('JOBS_SKIPPED', name, `skipped ${listOf(skipped.map(formatJob))}: ${rule}`);
 }

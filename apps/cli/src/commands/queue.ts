@@ -1,6 +1,7 @@
 /** The `fleetmq queue` commands that concern a whole queue. `queue-jobs.ts` has those about its jobs. */
 import type { Client, ConfigureQueueOptions, QueueDescription, QueueListing, RateLimit } from '@fleetmq/client';
 import {
+  describeChanged,
   describeDuplicates,
   describeShortenedTimes,
   formatBytes,
@@ -209,8 +210,9 @@ export async function drainQueue(
     const jobs = { waiting: queue.waiting, ...(delayed && { delayed: queue.delayed }) };
     const plan = { action: `permanently remove ${what} (${contentsOf(jobs, 'none')})`, plain: { queue: name, jobs } };
     if (!(await confirm(terminal, options, plan))) return;
-    const { count } = await admin.queues.drain(name, { delayed, signal: terminal.interrupted });
-    await sayDone(terminal, options, `removed ${countOf(count, 'job')} from queue ${name}`, { queue: name, count });
+    const drained = await admin.queues.drain(name, { delayed, signal: terminal.interrupted });
+    const text = `removed ${describeChanged(drained, 'the jobs')} from queue ${name}`;
+    await sayDone(terminal, options, text, { queue: name, ...drained });
   });
 }
 

@@ -2,17 +2,24 @@
 import { type AnyJob, formatJob, undecoded } from '@fleetmq/client/formats';
 import type { Client, JobPosition } from '@fleetmq/client/web';
 import { useClient } from '../state/client.ts';
+import { useIsAllowed } from '../state/permissions.ts';
 import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Field, type FormValues, Select } from '../ui/form.tsx';
 import { ContentFields, contentsIn } from './fields.tsx';
 
 export function AddJobDialog({ name, onClose }: Closable & { name: string }) {
   const client = useClient();
+  const mayRead = useIsAllowed(['READ', 'topic', name]) === true;
   const add = async (values: FormValues) => {
     const { value, ...options } = contentsIn(values);
     const jobId = values.text('jobId') || undefined;
-    const added = await client.queue(name).add(value, { ...options, jobId, delayMs: values.duration('delay') });
-    return `Added job ${formatJob(added)}${jobId === undefined ? '' : ', unless its ID is a duplicate'}.`;
+    const delayMs = values.duration('delay');
+    const checkDuplicate = jobId !== undefined && mayRead;
+    const added = await client.queue(name).add(value, { ...options, jobId, delayMs, checkDuplicate });
+    if (added.isDuplicate)
+      throw new Error('The job was dropped, because an unfinished, dead or recently completed job has its ID.');
+    const isCertain = jobId === undefined || checkDuplicate;
+    return `Added job ${formatJob(added)}${isCertain ? '' : ', unless its ID is a duplicate, which you need READ to see'}.`;
   };
   return (
     <FormDialog title="Add a job" action="Add" onSubmit={add} onClose={onClose}>

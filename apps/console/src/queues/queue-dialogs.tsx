@@ -1,5 +1,5 @@
 /** The dialogs that create, pause, drain and purge a queue, and that retry and discard its jobs. */
-import { formatJob } from '@fleetmq/client/formats';
+import { describeChanged, formatJob } from '@fleetmq/client/formats';
 import type { JobPosition, QueueDescription } from '@fleetmq/client/web';
 import { plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
@@ -152,8 +152,8 @@ export function DrainDialog({
   const jobsIn = (state: string, count: number): string =>
     unread > 0 ? `${state} jobs` : plural(count, `${state} job`);
   const drain = async (values: FormValues) => {
-    const { count } = await admin.queues.drain(name, { delayed: values.has('delayed') });
-    return `Removed ${plural(count, 'job')}.`;
+    const drained = await admin.queues.drain(name, { delayed: values.has('delayed') });
+    return `Removed ${describeChanged(drained, 'the jobs')}.`;
   };
   return (
     <FormDialog
@@ -187,10 +187,11 @@ export function ChangeJobsDialog({ name, action, jobs, onDone, onClose }: Change
   const verb = isRetry ? 'Retry' : 'Discard';
   const what = 'dead' in jobs ? 'all dead jobs' : `job ${formatJob(jobs)}`;
   const change = async () => {
-    const { count, skipped } = await admin.queues[action](name, 'dead' in jobs ? 'dead' : [jobs]);
+    const changed = await admin.queues[action](name, 'dead' in jobs ? 'dead' : [jobs]);
     const reason = isRetry ? 'is no longer dead or delayed, or a newer job has replaced it' : 'has finished';
-    if (!('dead' in jobs) && skipped.length > 0) throw new Error(`Nothing was changed, because ${what} ${reason}.`);
-    return `${isRetry ? 'Retried' : 'Discarded'} ${plural(count, 'job')}.`;
+    if (!('dead' in jobs) && changed.skipped.length > 0)
+      throw new Error(`Nothing was changed, because ${what} ${reason}.`);
+    return `${isRetry ? 'Retried' : 'Discarded'} ${describeChanged(changed, what)}.`;
   };
   return (
     <FormDialog

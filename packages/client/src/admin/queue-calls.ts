@@ -6,8 +6,9 @@ import { DomainError, Semaphore } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { timerMsMax } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
-import { checkBody } from '../rpc/errors.ts';
+import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
+import { mayHaveRun } from '../rpc/or-done.ts';
 import { withDeadline } from '../rpc/retry.ts';
 
 type Methods = typeof QueueService.method;
@@ -18,16 +19,24 @@ export type QueueCall = <Name extends keyof Methods>(
   bounds: CallBounds,
 ) => Promise<MessageShape<Methods[Name]['output']>>;
 
-export function queueCalls(metadata: Metadata, clientId: string, queue: string): QueueCall {
+/** `onLostResponse` is called for each failed attempt that may have taken effect. */
+export function queueCalls(
+  metadata: Metadata,
+  clientId: string,
+  queue: string,
+  onLostResponse?: () => void,
+): QueueCall {
   const coordinator = new CoordinatorCalls(metadata);
   return (name, request, bounds) =>
     coordinator.call(bounds, async (channel, call) => {
-      const response = await channel.unary(
-        QueueService.method[name] as DescMethodUnary,
-        { ...request, clientId, queue },
-        call,
-      );
-      return checkBody(response as never, `queue ${queue}`);
+      try {
+        const method = QueueService.method[name] as DescMethodUnary;
+        const response = await channel.unary(method, { ...request, clientId, queue }, call);
+        return checkBody(response as never, `queue ${queue}`);
+      } catch (error) {
+        if (onLostResponse !== undefined && mayHaveRun(toClientError(error))) onLostResponse();
+        throw error;
+      }
     });
 }
 

@@ -164,8 +164,13 @@ export interface DrainQueueOptions extends CallBounds {
 
 /** The result of retrying or discarding jobs. */
 export interface ChangedJobs {
-  /** The number of jobs that changed. It omits those changed by an attempt whose response was lost. */
+  /**
+   * The number of jobs that changed. After an attempt whose response was lost, a job that you named counts as changed
+   * unless its state shows otherwise.
+   */
   readonly count: number;
+  /** Set if `count` may omit jobs that you did not name, because the response of an attempt was lost. */
+  readonly isCountPartial?: true;
   /** The requested jobs that were left alone because of their state, or because they do not exist. */
   readonly skipped: readonly JobPosition[];
 }

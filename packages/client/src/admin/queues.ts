@@ -5,7 +5,7 @@
  */
 import { type DrainQueueResponse, QueueService } from '@fleetmq/gen/client/queue';
 import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { DomainError, type ErrorName, isDomainError, jobsPerCallMax } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
@@ -13,6 +13,7 @@ import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { configureRules, createTopicRules, refuseExtra, settingHints } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
+import { changeJobs, type JobChange } from './job-changes.ts';
 import { readJobPage } from './job-pages.ts';
 import { type QueueCall, queueCalls } from './queue-calls.ts';
 import { configOf, settingRules } from './queue-settings.ts';
@@ -31,16 +32,7 @@ import type {
   QueueDescription,
   QueueListing,
 } from './queue-types.ts';
-import {
-  finishedStates,
-  jobOf,
-  positionOf,
-  positionRule,
-  queueOf,
-  toWirePosition,
-  wholeRule,
-  wireStates,
-} from './queue-wire.ts';
+import { finishedStates, jobOf, positionRule, queueOf, toWirePosition, wholeRule, wireStates } from './queue-wire.ts';
 import type { Records } from './records.ts';
 import type { Topics } from './topics.ts';
 import type { TopicDescription } from './types.ts';
@@ -189,16 +181,19 @@ export class Queues {
 
   /**
    * Removes the waiting jobs, and with `delayed` also the delayed ones. Running and dead jobs stay, and so do those
-   * that are added meanwhile. `count` omits the jobs that were removed by an attempt whose response was lost. No
-   * results are stored for the removed jobs.
+   * that are added meanwhile. `count` omits the jobs that were removed by an attempt whose response was lost, and
+   * `isCountPartial` is then set. No results are stored for the removed jobs.
    *
    * @example
    * const { count } = await client.admin.queues.drain('emails', { delayed: true });
    */
-  async drain(name: string, given: DrainQueueOptions = {}): Promise<{ readonly count: number }> {
+  async drain(name: string, given: DrainQueueOptions = {}): Promise<Omit<ChangedJobs, 'skipped'>> {
     checkArgument('name', name, is.string);
     const options = checkCall('queues.drain()', given, { delayed: is.boolean });
-    const call = this.#callsTo(name);
+    let wasLost = false;
+    const call = this.#callsTo(name, () => {
+      wasLost = true;
+    });
     let count = 0;
     let last: DrainQueueResponse | undefined;
     while (last?.done !== true) {
@@ -206,7 +201,7 @@ export class Queues {
       last = await call('drainQueue', request, this.#calls.bounds(options));
       count += last.count;
     }
-    return { count };
+    return wasLost ? { count, isCountPartial: true } : { count };
   }
 
   /**
@@ -311,7 +306,7 @@ export class Queues {
    * const { count } = await client.admin.queues.retry('emails', 'dead');
    */
   async retry(name: string, jobs: readonly JobPosition[] | 'dead', options: CallBounds = {}): Promise<ChangedJobs> {
-    return await this.#change('retryJobs', name, jobs, checkBounds('queues.retry()', options));
+    return await this.#change(name, { method: 'retryJobs', jobs }, checkBounds('queues.retry()', options));
   }
 
   /**
@@ -324,32 +319,13 @@ export class Queues {
     options: CallBounds & { readonly skipRunning?: boolean | undefined } = {},
   ): Promise<ChangedJobs> {
     const { skipRunning, ...bounds } = checkCall('queues.discard()', options, { skipRunning: is.boolean });
-    return await this.#change('discardJobs', name, jobs, bounds, skipRunning ? 'jobsUnlessRunning' : 'jobs');
+    return await this.#change(name, { method: 'discardJobs', jobs, skipRunning }, bounds);
   }
 
-  async #change(
-    method: 'retryJobs' | 'discardJobs',
-    name: string,
-    jobs: readonly JobPosition[] | 'dead',
-    options: CallBounds,
-    field: 'jobs' | 'jobsUnlessRunning' = 'jobs',
-  ): Promise<ChangedJobs> {
+  async #change(name: string, change: JobChange, options: CallBounds): Promise<ChangedJobs> {
     checkArgument('name', name, is.string);
-    checkArgument('jobs', jobs, selectionRule);
-    const selections =
-      jobs === 'dead'
-        ? [{ allDead: true }]
-        : Array.from({ length: Math.ceil(jobs.length / jobsPerCallMax) }, (_, index) => ({
-            [field]: jobs.slice(index * jobsPerCallMax, (index + 1) * jobsPerCallMax).map(toWirePosition),
-          }));
-    const call = this.#callsTo(name);
-    const changed = { count: 0, skipped: [] as JobPosition[] };
-    for (const selection of selections) {
-      const response = await call(method, selection, this.#calls.bounds(options));
-      changed.count += response.count;
-      changed.skipped.push(...response.skipped.map(positionOf));
-    }
-    return changed;
+    checkArgument('jobs', change.jobs, selectionRule);
+    return await changeJobs((onLost) => this.#callsTo(name, onLost), change, this.#calls.bounds(options));
   }
 
   /** The first call about a queue starts its coordinator. */
@@ -373,8 +349,8 @@ export class Queues {
     throw new DomainError(code, `topic ${name} exists, but is not a queue`);
   }
 
-  #callsTo(name: string): QueueCall {
-    return queueCalls(this.#metadata, this.#calls.clientId, name);
+  #callsTo(name: string, onLostResponse?: () => void): QueueCall {
+    return queueCalls(this.#metadata, this.#calls.clientId, name, onLostResponse);
   }
 }
 

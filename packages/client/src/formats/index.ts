@@ -21,6 +21,7 @@ export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
 export {
   type AnyJob,
+  describeChanged,
   describeDuplicates,
   describeShortenedTimes,
   formatJob,

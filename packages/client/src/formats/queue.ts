@@ -1,5 +1,6 @@
 /** How jobs and the state of a queue are named for people. */
 import type {
+  ChangedJobs,
   CompletedJob,
   JobDescription,
   JobPosition,
@@ -10,7 +11,7 @@ import type {
 import type { JobStatus } from '../queues/job-status.ts';
 import type { ScheduleTiming } from '../queues/schedules.ts';
 import { codec, type Serde } from '../values/serde.ts';
-import { formatDuration } from './quantities.ts';
+import { countOf, formatDuration } from './quantities.ts';
 
 /** The options of `client.queue` for a tool that does not know the application's codecs. */
 export const undecoded: Readonly<Record<'key' | 'value' | 'result', Serde<Uint8Array>>> = {
@@ -30,6 +31,11 @@ export function isFinished({ state }: AnyJob): boolean {
 /** `PARTITION:OFFSET`. */
 export function formatJob({ partition, offset }: JobPosition): string {
   return `${partition}:${offset}`;
+}
+
+/** `3 jobs`, or if their number is unknown, `all`, such as `all dead jobs`. */
+export function describeChanged({ count, isCountPartial }: Omit<ChangedJobs, 'skipped'>, all: string): string {
+  return isCountPartial ? all : countOf(count, 'job');
 }
 
 export function queueStateOf(

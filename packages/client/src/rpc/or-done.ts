@@ -1,5 +1,5 @@
 /** Makes it safe to retry a change that is not idempotent. */
-import type { ErrorName } from '@fleetmq/shared';
+import type { DomainError, ErrorName } from '@fleetmq/shared';
 import type { Channel, UnaryCall } from './channel.ts';
 import { toClientError } from './errors.ts';
 
@@ -17,9 +17,14 @@ export function orDone<Result>(doneCode: ErrorName, run: Run<Result>, isDone?: R
     } catch (thrown) {
       const error = toClientError(thrown);
       if (mayBeDone && error.code === doneCode && (await isDone?.(channel, call)) !== false) return undefined;
-      // A server that is shutting down may already have forwarded the call.
-      mayBeDone ||= error.outcomeUnknown || error.code === 'SHUTTING_DOWN';
+      mayBeDone ||= mayHaveRun(error);
       throw error;
     }
   };
+}
+
+/** Whether an attempt may have made its change although it failed. */
+export function mayHaveRun(error: DomainError): boolean {
+  // A server that is shutting down may already have forwarded the call.
+  return error.outcomeUnknown || error.code === 'SHUTTING_DOWN';
 }
