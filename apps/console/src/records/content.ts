@@ -66,6 +66,26 @@ export function indentJson(json: string): JsonToken[] {
   });
 }
 
+/** The JSON text of each field of an object, by name. Undefined unless the text is a JSON object. */
+export function fieldsOf(json: string | undefined): Map<string, string> | undefined {
+  if (json === undefined || !/^\s*\{/.test(json) || !isJson(json)) return undefined;
+  const fields = new Map<string, string>();
+  let depth = 0;
+  /** The tokens of the current field: its name, a colon and its value. */
+  let tokens: string[] = [];
+  for (const token of (json.match(jsonToken) ?? []).slice(1)) {
+    if (depth === 0 && (token === ',' || token === '}')) {
+      fields.set(JSON.parse(tokens[0] as string), tokens.slice(2).join(''));
+      tokens = [];
+      continue;
+    }
+    if (token === '{' || token === '[') depth++;
+    if (token === '}' || token === ']') depth--;
+    tokens.push(token);
+  }
+  return fields;
+}
+
 /** A cell of a query's row, which is JSON text, as a person reads it: a string without its quotes. */
 export function cellText(json: string): string {
   return json.startsWith('"') ? (JSON.parse(json) as string) : json;

@@ -1,12 +1,13 @@
-import { DecodeTally, recordCells, recordColumns, recordToJson } from '@fleetmq/client/formats';
+import { DecodeTally } from '@fleetmq/client/formats';
 import type { QueryColumn, QueryRecord, QueryRow } from '@fleetmq/client/web';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { formatBytes, plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { useTopicSchema } from '../topics/topic-schema.tsx';
 import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Checkbox, type FormValues, Select } from '../ui/form.tsx';
 import { csvHeader, csvLine, download } from './export.ts';
+import { fieldsLayout, type Layout, type Line, ndjsonLayout, recordsLayout, valueFieldsOf } from './export-layouts.ts';
 import { HeldBackNotice, useHeldBack } from './held-back.tsx';
 import { queryOptionsOf, type Search } from './search.ts';
 
@@ -27,34 +28,36 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
   const [fraction, setFraction] = useState<number | undefined>(undefined);
   const [format, setFormat] = useState('ndjson');
   const heldBack = useHeldBack(search);
+  const hasFields = useMemo(
+    () =>
+      format === 'csv' && shown.every((record) => valueFieldsOf(record, decode(record.valueBytes)?.json) !== undefined),
+    [format],
+  );
   const save = async (values: FormValues) => {
-    const style = styleOf(values);
+    const layout = format === 'csv' ? csvLayoutOf(values) : ndjsonLayout;
     const records =
       values.text('scope') === 'all'
         ? client.query({ ...queryOptionsOf(search), signal, onProgress: (progress) => setFraction(progress.fraction) })
         : shown;
-    const lines: string[] = [];
+    const lines: Line[] = [];
     const tally = new DecodeTally();
     let size = 0;
     for await (const record of records) {
       const decoded = decode(record.valueBytes);
       tally.add(record, decoded);
-      const line =
-        format === 'csv'
-          ? csvLine(recordCells(record, decoded?.json), style)
-          : `${recordToJson(record, decoded?.json)}\n`;
+      const line = layout.lineOf(record, decoded?.json);
       lines.push(line);
-      size += line.length;
+      size += line.text.length;
       if (size > fileBytesMax)
         throw new Error(`The export exceeds ${formatBytes(fileBytesMax)}. Narrow the search, or use fleetmq query.`);
     }
     // A file is always in log order, or producing it would reverse the updates of each key.
     if (search.from === '' || search.from === 'live') lines.reverse();
-    download(`${search.topic}.${format}`, [format === 'csv' ? csvHeader(recordColumns, style) : '', lines.join('')]);
+    download(`${search.topic}.${format}`, [layout.fileOf(lines)]);
     return `${[`Exported ${plural(lines.length, 'record')}`, ...tally.notices()].join('; ')}.`;
   };
   const scopes: [string, string][] = [['shown', `The ${plural(shown.length, 'record')} in the list`]];
-  if (hasMore) scopes.push(['all', 'Everything that matches the search']);
+  if (hasMore) scopes.unshift(['all', 'Everything that matches the search']);
   return (
     <FormDialog title="Export records" action="Export" onSubmit={save} onClose={onClose}>
       <HeldBackNotice heldBack={heldBack} />
@@ -67,6 +70,16 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
           ['csv', 'CSV, for spreadsheets'],
         ]}
       />
+      {hasFields && (
+        <Select
+          label="Columns"
+          name="columns"
+          options={[
+            ['fields', 'The fields of the value'],
+            ['record', 'The whole record: position, time, key, value and headers'],
+          ]}
+        />
+      )}
       {format === 'csv' && <FormulaGuardField />}
       {fraction !== undefined && <progress aria-label="Export progress" value={fraction} />}
     </FormDialog>
@@ -103,6 +116,11 @@ function FormulaGuardField() {
       </p>
     </div>
   );
+}
+
+function csvLayoutOf(values: FormValues): Layout {
+  const style = styleOf(values);
+  return values.text('columns') === 'fields' ? fieldsLayout(style) : recordsLayout(style);
 }
 
 function styleOf(values: FormValues) {
