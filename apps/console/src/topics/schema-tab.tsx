@@ -1,4 +1,4 @@
-/** A topic's schema: its versions, and the fields of the one that the URL selects. Schemas are changed with the CLI. */
+/** A topic's schema: its versions, and the fields of the one that the URL selects. */
 import {
   enforcementWarnings,
   escapeLines,
@@ -7,13 +7,17 @@ import {
   outlineMessages,
 } from '@fleetmq/client/formats';
 import type { SchemaSummary, TopicDescription, TopicSchema } from '@fleetmq/client/web';
+import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { formatTime } from '../format.ts';
 import { useResource } from '../state/resource.ts';
 import { href, useParam } from '../state/route.ts';
+import { useDialog } from '../ui/dialog.tsx';
+import { Button } from '../ui/form.tsx';
 import { Badge, Card } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice, Snippet } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
+import { EnforceDialog, SetSchemaDialog } from './schema-dialogs.tsx';
 import { useSchemaVersion } from './topic-schema.tsx';
 
 const versionColumns: Column<SchemaSummary>[] = [
@@ -49,35 +53,59 @@ const fieldColumns: Column<FieldOutline>[] = [
 ];
 
 export function SchemaTab({ description }: { description: TopicDescription }) {
-  const { name, schema } = description.topic;
-  if (schema !== undefined) return <Versions description={description} newest={schema.version} />;
+  const { topic, config } = description;
+  const [dialog, open] = useDialog();
+  const isEnforced = config.some(({ name, value }) => name === 'schema.enforce' && value === 'true');
+  const needs = ['ALTER', 'topic', topic.name] as const;
+  const setSchema = () => open((onClose) => <SetSchemaDialog topic={topic} onClose={onClose} />);
+  const enforce = () =>
+    open((onClose) => <EnforceDialog topic={topic.name} isEnforced={isEnforced} onClose={onClose} />);
   return (
-    <Card>
-      <Empty title="This topic has no schema">
-        <p>Set a protobuf schema or a JSON Schema from a terminal:</p>
-        <Snippet
-          label="the commands"
-          text={`buf build -o - | fleetmq schema set ${name} - --message shop.Order\nfleetmq schema set ${name} schema.json`}
-        />
-      </Empty>
-    </Card>
+    <>
+      {topic.schema === undefined ? (
+        <Card>
+          <Empty title="This topic has no schema">
+            <p>A JSON Schema or a protobuf message describes its values, and can be enforced.</p>
+            <Button kind="primary" icon="plus" needs={needs} onClick={setSchema}>
+              Add a schema
+            </Button>
+          </Empty>
+        </Card>
+      ) : (
+        <Versions description={description} newest={topic.schema.version}>
+          {isEnforced ? (
+            <Badge tone="good">Version {topic.schema.version} is enforced</Badge>
+          ) : (
+            <Badge>Not enforced</Badge>
+          )}
+          <Button needs={needs} onClick={enforce}>
+            {isEnforced ? 'Stop enforcing' : 'Enforce'}
+          </Button>
+          <Button icon="plus" needs={needs} onClick={setSchema}>
+            Add a version
+          </Button>
+        </Versions>
+      )}
+      {dialog}
+    </>
   );
 }
 
-function Versions({ description: { topic, config }, newest }: { description: TopicDescription; newest: number }) {
+interface VersionsProps {
+  readonly description: TopicDescription;
+  readonly newest: number;
+  /** Shown beside the title of the list. */
+  readonly children: ComponentChildren;
+}
+
+function Versions({ description: { topic, config }, newest, children }: VersionsProps) {
   const versions = useResource(topic.topicId, ({ admin }, signal) => admin.schemas.versions(topic.name, { signal }));
   const selected = useSchemaVersion(topic, Number(useParam('version')) || newest);
-  const isEnforced = config.some(({ name, value }) => name === 'schema.enforce' && value === 'true');
   const isBackward = config.some(({ name, value }) => name === 'schema.compatibility' && value === 'backward');
   const warnings = useMemo(() => (selected.value ? enforcementWarnings(selected.value) : []), [selected.value]);
-  const enforcement = isEnforced ? (
-    <Badge tone="good">Version {newest} is enforced</Badge>
-  ) : (
-    <Badge>Not enforced: see schema.enforce in Settings</Badge>
-  );
   return (
     <div class="stack">
-      <Card title="Versions" aside={enforcement}>
+      <Card title="Versions" aside={children}>
         <Loaded resource={versions}>
           {(rows) => (
             <Table
@@ -99,8 +127,7 @@ function Versions({ description: { topic, config }, newest }: { description: Top
       )}
       {selected.value && selected.value.version < newest && (
         <Notice>
-          Version {newest} is in effect. To go back to version {selected.value.version}, set it again with{' '}
-          <code>fleetmq schema set --force</code>.
+          Version {newest} is in effect. To go back to version {selected.value.version}, add it again.
         </Notice>
       )}
       {warnings.map((warning) => (

@@ -32,6 +32,7 @@ export {
   undecoded,
 } from './queue.ts';
 export { DecodeTally, findSchema, RecordDecoder } from './record-decoder.ts';
+export { findSchemaProblem, isDescriptorSet, schemaFileMiBMax } from './schema-file.ts';
 export {
   enforcementWarnings,
   type FieldOutline,
