@@ -131,6 +131,7 @@ export const PageTokenField = {
   highs: 3 as Field<3, 'bytes'>,
   from: 4 as Field<4, 'bytes'>,
   until: 5 as Field<5, 'varint'>,
+  unusedSince: 6 as Field<6, 'bytes'>,
 } as const;
 
 /** fleetmq.storage.v1.QueueCursors */

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file storage/page_token.proto.
  */
 export const file_storage_page_token: GenFile = /*@__PURE__*/
-  fileDesc("ChhzdG9yYWdlL3BhZ2VfdG9rZW4ucHJvdG8SEmZsZWV0bXEuc3RvcmFnZS52MSJaCglQYWdlVG9rZW4SEwoLZmluZ2VycHJpbnQYASABKA0SDAoEbG93cxgCIAEoDBINCgVoaWdocxgDIAEoDBIMCgRmcm9tGAQgASgMEg0KBXVudGlsGAUgASgEYgZwcm90bzM");
+  fileDesc("ChhzdG9yYWdlL3BhZ2VfdG9rZW4ucHJvdG8SEmZsZWV0bXEuc3RvcmFnZS52MSJwCglQYWdlVG9rZW4SEwoLZmluZ2VycHJpbnQYASABKA0SDAoEbG93cxgCIAEoDBINCgVoaWdocxgDIAEoDBIMCgRmcm9tGAQgASgMEg0KBXVudGlsGAUgASgEEhQKDHVudXNlZF9zaW5jZRgGIAEoDGIGcHJvdG8z");
 
 /**
  * A query's page token, which is also the cursor of StreamingService.Subscribe. The cursors in it have the format of
@@ -55,6 +55,14 @@ export type PageToken = Message<"fleetmq.storage.v1.PageToken"> & {
    * @generated from field: uint64 until = 5;
    */
   until: bigint;
+
+  /**
+   * For an event feed, the time in milliseconds since which its rate limit is unused. It is encoded like `from`, because
+   * an older gateway reads every unknown field as a cursor.
+   *
+   * @generated from field: bytes unused_since = 6;
+   */
+  unusedSince: Uint8Array;
 };
 
 /**
