@@ -10,6 +10,9 @@ import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Field, type FormValues, TextArea } from '../ui/form.tsx';
 import { Notice } from '../ui/states.tsx';
 
+/** The controller may first have to start the worker that compares schemas. */
+const timeoutMs = 60_000;
+
 /** The first submission checks the schema, and the second one stores what was checked. */
 export function SetSchemaDialog({ topic, onClose }: Closable & { topic: TopicDescription['topic'] }) {
   const { schemas } = useClient().admin;
@@ -25,10 +28,14 @@ export function SetSchemaDialog({ topic, onClose }: Closable & { topic: TopicDes
   const submit = async (values: FormValues) => {
     if (current === undefined) {
       const source = file ? await readFile(file, values.text('message').trim()) : jsonSchemaOf(values.text('text'));
-      setChecked({ edits, source, check: await schemas.check(topic.name, source, { rejectSuperseded: true, signal }) });
+      setChecked({
+        edits,
+        source,
+        check: await schemas.check(topic.name, source, { rejectSuperseded: true, signal, timeoutMs }),
+      });
       return undefined;
     }
-    const { version } = await schemas.set(topic.name, current.source, { force });
+    const { version } = await schemas.set(topic.name, current.source, { force, timeoutMs });
     return `Version ${version} of the schema is in effect.`;
   };
   return (
