@@ -12,3 +12,11 @@ export function isTransient(error: unknown): boolean {
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/** The message for a form whose request has failed, which must not suggest that nothing happened if that is unknown. */
+export function failureOf(error: unknown): string {
+  const isUnknown = isDomainError(error) && error.outcomeUnknown;
+  return isUnknown
+    ? `The cluster did not respond, but may have carried out the request.\n${error.message}`
+    : messageOf(error);
+}

@@ -2,7 +2,7 @@
 import { parseDuration } from '@fleetmq/client/formats';
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useId, useLayoutEffect, useState } from 'preact/hooks';
-import { messageOf } from '../state/errors.ts';
+import { failureOf } from '../state/errors.ts';
 import { setParams, useParam } from '../state/route.ts';
 import { type Guarded, GuardedButton } from './guarded-button.tsx';
 import { Icon, type IconName } from './icon.tsx';
@@ -221,7 +221,7 @@ export function Form({ onSubmit, onInput, actions, children }: FormProps) {
       }}
     >
       {children}
-      {error !== undefined && <Notice tone="danger">{messageOf(error)}</Notice>}
+      {error !== undefined && <Notice tone="danger">{failureOf(error)}</Notice>}
       <div class="form-actions">{actions(isBusy)}</div>
     </form>
   );

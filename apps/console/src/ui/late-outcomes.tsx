@@ -3,7 +3,7 @@
  * outcome stays on the page until the user dismisses it.
  */
 import { useLayoutEffect } from 'preact/hooks';
-import { hasCode, messageOf } from '../state/errors.ts';
+import { failureOf, hasCode } from '../state/errors.ts';
 import { Store } from '../state/store.ts';
 import { IconButton } from './icon.tsx';
 import type { Tone } from './layout.tsx';
@@ -38,7 +38,7 @@ export async function showLateOutcome(title: string, work: Promise<string | unde
     else update(outcomeOf('neutral', text));
   } catch (error) {
     if (hasCode(error, 'CANCELLED')) dismiss(id);
-    else update(outcomeOf('danger', messageOf(error)));
+    else update(outcomeOf('danger', failureOf(error)));
   }
 }
 
