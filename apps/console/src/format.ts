@@ -3,6 +3,11 @@ import { formatBytes as formatSize, formatDuration as formatSpan } from '@fleetm
 
 const grouped = new Intl.NumberFormat('en-US');
 const compact = new Intl.NumberFormat('en-US', { notation: 'compact', maximumSignificantDigits: 3 });
+const precise = new Intl.NumberFormat('en-US', {
+  maximumFractionDigits: 2,
+  maximumSignificantDigits: 4,
+  roundingPriority: 'morePrecision',
+});
 
 /** Stands for a value that is not known. */
 export const unknown = '–';
@@ -19,6 +24,11 @@ export function plural(count: number | bigint, noun: string): string {
 /** Rounds to three digits, for measurements and chart axes. */
 export function formatRounded(value: number): string {
   return compact.format(value);
+}
+
+/** Keeps every digit before the decimal point, for a result that the user has computed. */
+export function formatNumber(value: number): string {
+  return precise.format(value);
 }
 
 export function formatRate(perSecond: number | undefined): string {

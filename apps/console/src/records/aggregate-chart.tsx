@@ -2,7 +2,7 @@
 
 import { escapeText } from '@fleetmq/client/formats';
 import type { QueryColumn, QueryRow } from '@fleetmq/client/web';
-import { formatCount, formatRounded, sum } from '../format.ts';
+import { formatCount, formatNumber, formatRounded, sum } from '../format.ts';
 import { setParams, useParam } from '../state/route.ts';
 import { BarChart, seriesMax, TimeChart } from '../ui/chart.tsx';
 import { Segments } from '../ui/form.tsx';
@@ -36,11 +36,9 @@ export function AggregateChart({ columns, rows, windowMs }: ChartProps) {
   const groups = [...Map.groupBy(rows, (row) => keysOf(row).join())].map(([id, members]) => ({
     id,
     label:
-      escapeText(
-        keysOf(members[0] as QueryRow)
-          .map(cellText)
-          .join(', '),
-      ) || measure,
+      keysOf(members[0] as QueryRow)
+        .map(labelOf)
+        .join(', ') || measure,
     members,
     value: sum(members.map((row) => valueIn(row) ?? 0)),
   }));
@@ -56,7 +54,7 @@ export function AggregateChart({ columns, rows, windowMs }: ChartProps) {
   if (windowMs === undefined) {
     return (
       <Card title={measure} aside={aside}>
-        <BarChart label={measure} bars={largest} format={formatRounded} />
+        <BarChart label={measure} bars={largest} format={formatNumber} />
       </Card>
     );
   }
@@ -71,9 +69,13 @@ export function AggregateChart({ columns, rows, windowMs }: ChartProps) {
     });
   return (
     <Card title={measure} aside={aside}>
-      <TimeChart label={measure} timesMs={timesMs} series={series} format={formatRounded} />
+      <TimeChart label={measure} timesMs={timesMs} series={series} format={formatRounded} formatLegend={formatNumber} />
     </Card>
   );
+}
+
+function labelOf(cell: string): string {
+  return escapeText(cellText(cell)) || '(empty)';
 }
 
 function startOf({ cells }: QueryRow): number {

@@ -31,7 +31,7 @@ const windows = [
   ['1m', '1 minute'],
   ['10m', '10 minutes'],
   ['1h', '1 hour'],
-  ['1d', '1 day'],
+  ['1d', '1 day (UTC)'],
 ] as const;
 const ranges = [
   ['', 'All records'],

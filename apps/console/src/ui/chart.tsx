@@ -16,6 +16,8 @@ interface TimeChartProps {
   readonly timesMs: readonly number[];
   readonly series: readonly Series[];
   readonly format: (value: number) => string;
+  /** The legend has room for more digits than the axis. Default: `format`. */
+  readonly formatLegend?: (value: number) => string;
   /** Puts the ticks at powers of two, for bytes. */
   readonly isBinary?: boolean;
 }
@@ -24,7 +26,7 @@ interface TimeChartProps {
 export const seriesMax = 6;
 const heightPx = 190;
 
-export function TimeChart({ label, timesMs, series, format, isBinary = false }: TimeChartProps) {
+export function TimeChart({ label, timesMs, series, format, formatLegend = format, isBinary = false }: TimeChartProps) {
   const host = useRef<HTMLDivElement>(null);
   const [Plot, setPlot] = useState<typeof uPlot | undefined>(undefined);
   const [error, setError] = useState<unknown>(undefined);
@@ -37,7 +39,7 @@ export function TimeChart({ label, timesMs, series, format, isBinary = false }: 
   useEffect(() => {
     const element = host.current;
     if (Plot === undefined || element === null) return undefined;
-    const created = new Plot(optionsOf(element, labels, format, isBinary), data, element);
+    const created = new Plot(optionsOf(element, labels, { format, formatLegend, isBinary }), data, element);
     const resizes = new ResizeObserver(() => created.setSize({ width: element.clientWidth, height: heightPx }));
     resizes.observe(element);
     plot.current = created;
@@ -59,8 +61,7 @@ export function TimeChart({ label, timesMs, series, format, isBinary = false }: 
 function optionsOf(
   element: HTMLElement,
   labels: readonly string[],
-  format: (value: number) => string,
-  isBinary: boolean,
+  { format, formatLegend, isBinary }: Required<Pick<TimeChartProps, 'format' | 'formatLegend' | 'isBinary'>>,
 ): uPlot.Options {
   // A canvas cannot use CSS variables, so the element resolves them.
   const colorOf = (token: string, percent = 100): string => {
@@ -108,7 +109,7 @@ function optionsOf(
           ...(labels.length <= 2 && { fill: colorOf(`series-${index + 1}`, 8) }),
           width: 1.75,
           points: { size: 4, space: 24, fill: colorOf(`series-${index + 1}`) },
-          value: legendOf(format),
+          value: legendOf(formatLegend),
         }),
       ),
     ],
