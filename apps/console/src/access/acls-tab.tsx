@@ -1,11 +1,12 @@
 import type { AclListing } from '@fleetmq/client/web';
 import { useClient } from '../state/client.ts';
 import { useResource } from '../state/resource.ts';
+import { href, useParam } from '../state/route.ts';
 import { type Closable, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Field, type FormValues, SearchBox, Select, useSearch } from '../ui/form.tsx';
 import { IconButton } from '../ui/icon.tsx';
 import { Badge, Card } from '../ui/layout.tsx';
-import { Empty, Loaded } from '../ui/states.tsx';
+import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { aclText, GrantFields, grantsOf, resourceText } from './grants.tsx';
 import { useLockout } from './lockout.tsx';
@@ -13,6 +14,13 @@ import { useLockout } from './lockout.tsx';
 export function AclsTab() {
   const acls = useResource('acls', ({ admin }, signal) => admin.acls.list({ signal }), 10_000);
   const matches = useSearch();
+  const user = useParam('user');
+  const isShown = (acl: AclListing): boolean =>
+    matches(aclText(acl)) && (user === '' || acl.principal === `User:${user}`);
+  const longestOperation = (acls.value ?? []).reduce(
+    (longest, { operation }) => Math.max(longest, operation.length),
+    8,
+  );
   const [dialog, open] = useDialog();
   const remove = (acl: AclListing) => open((onClose) => <DeleteAclDialog acl={acl} onClose={onClose} />);
   const columns: Column<AclListing>[] = [
@@ -26,8 +34,17 @@ export function AclsTab() {
       width: 5.5,
       cell: ({ allow }) => <Badge tone={allow ? 'good' : 'danger'}>{allow ? 'Allow' : 'Deny'}</Badge>,
     },
-    { title: 'Operation', width: 7, cell: ({ operation }) => operation, sortBy: ({ operation }) => operation },
-    { title: 'Resource', cell: resourceText, sortBy: resourceText },
+    {
+      title: 'Operation',
+      width: 1.5 + 0.65 * longestOperation,
+      cell: ({ operation }) => operation,
+      sortBy: ({ operation }) => operation,
+    },
+    {
+      title: 'Resource',
+      cell: (acl) => <span title={resourceText(acl)}>{resourceText(acl)}</span>,
+      sortBy: resourceText,
+    },
     { title: 'Host', width: 9, isMinor: true, cell: ({ host }) => (host === '*' ? 'Any' : host) },
     {
       title: 'Delete',
@@ -56,13 +73,19 @@ export function AclsTab() {
           Add ACL
         </Button>
       </div>
+      {user !== '' && (
+        <Notice>
+          These rules name the user {user}. Rules for groups and for everyone may also apply.{' '}
+          <a href={href(['access', 'acls'])}>Show all rules</a>
+        </Notice>
+      )}
       <Card>
         <Loaded resource={acls}>
           {(rows) => (
             <Table
               label="ACLs"
               columns={columns}
-              rows={rows.filter((acl) => matches(aclText(acl)))}
+              rows={rows.filter(isShown)}
               keyOf={(acl) => JSON.stringify(acl)}
               empty={<Empty icon="access" title={rows.length === 0 ? 'No ACLs yet' : 'No ACL matches the search'} />}
             />

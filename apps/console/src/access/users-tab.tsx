@@ -35,7 +35,7 @@ export function UsersTab() {
     </>
   );
   const columns: Column<UserListing>[] = [
-    { title: 'Name', cell: ({ name }) => <a href={href(['access', 'acls'], { q: `User:${name}` })}>{name}</a> },
+    { title: 'Name', cell: ({ name }) => <a href={href(['access', 'acls'], { user: name })}>{name}</a> },
     { title: 'Mechanism', width: 12, isMinor: true, cell: ({ mechanism }) => mechanism },
     {
       title: 'Previous password',
