@@ -18,6 +18,9 @@ interface RecordTableProps {
   readonly onReachEnd?: (() => void) | undefined;
 }
 
+/** The column of keys grows to hold a UUID with a short prefix, and leaves the rest to the values. */
+const keyCharactersMax = 44;
+
 export function RecordTable({ records, empty, notices = [], isByKey = false, onReachEnd }: RecordTableProps) {
   const [selected, select] = useState<QueryRecord | undefined>(undefined);
   const { decode } = useTopicSchema();
@@ -39,6 +42,7 @@ export function RecordTable({ records, empty, notices = [], isByKey = false, onR
     </button>
   );
   const longestOffset = records.reduce((longest, { offset }) => Math.max(longest, String(offset).length), 5);
+  const longestKey = records.reduce((longest, { keyBytes }) => Math.max(longest, keyBytes?.length ?? 0), 0);
   const position: Column<QueryRecord>[] = [
     { title: 'Offset', width: 2 + 0.625 * longestOffset, cell: opener },
     { title: 'Partition', width: 5, isMinor: true, cell: ({ partition }) => partition },
@@ -53,7 +57,7 @@ export function RecordTable({ records, empty, notices = [], isByKey = false, onR
     {
       title: 'Key',
       kind: 'mono',
-      ...(!isByKey && { width: 8, isMinor: true }),
+      ...(!isByKey && { width: 1.5 + 0.5 * Math.min(Math.max(longestKey, 13), keyCharactersMax), isMinor: true }),
       cell: ({ keyBytes }) => <ShortContent bytes={keyBytes} absent="none" />,
     },
     { title: 'Value', kind: 'mono', cell: ({ valueBytes }) => <ShortValue bytes={valueBytes} absent="tombstone" /> },

@@ -26,20 +26,27 @@ export function PartitionsTab({
     title,
     kind: 'number',
     width: 6.5,
+    isMinor: true,
     cell: (row) => formatBytes(statsOf(row)?.[field]),
     sortBy: (row) => statsOf(row)?.[field],
   });
   const columns: Column<PartitionMetadata>[] = [
     {
       title: 'Partition',
-      width: 5.5,
+      width: 4.75,
       cell: ({ partition }) => <a href={href(['topics', topic.name], { partition })}>{partition}</a>,
     },
-    { title: 'State', width: 9.5, cell: (row) => <PartitionState {...row} /> },
-    { title: 'Leader', width: 5, cell: ({ leaderId }) => leaderId || unknown, sortBy: ({ leaderId }) => leaderId },
-    { title: 'Replicas', cell: ({ replicas }) => replicas.join(', ') },
-    { title: 'In sync', cell: ({ inSyncReplicas }) => inSyncReplicas.join(', ') },
-    { title: 'Start offset', kind: 'number', width: 9, cell: (row) => statsOf(row)?.start ?? unknown },
+    { title: 'State', width: 8.75, cell: (row) => <PartitionState {...row} /> },
+    {
+      title: 'Leader',
+      width: 5,
+      isMinor: true,
+      cell: ({ leaderId }) => leaderId || unknown,
+      sortBy: ({ leaderId }) => leaderId,
+    },
+    { title: 'Replicas', isMinor: true, cell: ({ replicas }) => replicas.join(', ') },
+    { title: 'In sync', isMinor: true, cell: ({ inSyncReplicas }) => inSyncReplicas.join(', ') },
+    { title: 'Start offset', kind: 'number', width: 9, isMinor: true, cell: (row) => statsOf(row)?.start ?? unknown },
     {
       title: 'End offset',
       kind: 'number',

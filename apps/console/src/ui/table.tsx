@@ -30,7 +30,8 @@ interface TableProps<Row> {
 /** Equals `--row-height` in tokens.css. */
 const rowHeightPx = 40;
 const overscanRows = 8;
-const flexibleWidthRem = 8;
+/** The least width of a column that has none of its own. */
+const flexibleWidthRem = { wide: 8, phone: 5 };
 
 export function Table<Row>({ label, columns, rows, keyOf, empty }: TableProps<Row>) {
   const [topRow, setTopRow] = useState(0);
@@ -44,11 +45,14 @@ export function Table<Row>({ label, columns, rows, keyOf, empty }: TableProps<Ro
   }, [rows.length]);
   if (rows.length === 0) return <>{empty}</>;
 
-  const widthOf = (shown: readonly Column<Row>[]): string =>
-    `${shown.reduce((total, { width = flexibleWidthRem, isHidden }) => total + (isHidden ? 0 : width), 0)}rem`;
+  const widthOf = (shown: readonly Column<Row>[], flexibleRem: number): string =>
+    `${shown.reduce((total, { width = flexibleRem, isHidden }) => total + (isHidden ? 0 : width), 0)}rem`;
   const style = {
-    '--width': widthOf(columns),
-    '--phone-width': widthOf(columns.filter(({ isMinor }) => !isMinor)),
+    '--width': widthOf(columns, flexibleWidthRem.wide),
+    '--phone-width': widthOf(
+      columns.filter(({ isMinor }) => !isMinor),
+      flexibleWidthRem.phone,
+    ),
     '--above': `${first * rowHeightPx}px`,
     '--below': `${(rows.length - first - inView.length) * rowHeightPx}px`,
   };
