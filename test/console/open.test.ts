@@ -349,6 +349,8 @@ describe('the console of an open cluster', needsChromium, () => {
     await fleet.processes.kill('broker', 2, 'SIGKILL');
     await tab.sees('Broker 2 is fenced.');
     await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
+    const { underReplicatedPartitionCount, partitionCount } = await client.admin.describeCluster();
+    await tab.sees(`${underReplicatedPartitionCount} of ${partitionCount}, including internal topics`);
   });
 
   test('a topic that has a partition without a leader is listed without its records', async () => {

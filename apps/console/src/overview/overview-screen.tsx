@@ -2,6 +2,7 @@
 import type { ClusterDescription } from '@fleetmq/client/web';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus, ReassignmentProgress } from '@fleetmq/gen/controller/admin';
+import type { ComponentChildren } from 'preact';
 import { formatBytes, formatCount, formatTime, sum, toMs, unknown } from '../format.ts';
 import { describeBackup, useBackup } from '../state/backup.ts';
 import { isGatewayLost } from '../state/connection.ts';
@@ -87,6 +88,19 @@ function withUnknownState<Row>(columns: Column<Row>[]): Column<Row>[] {
   );
 }
 
+/** The cluster counts internal topics too, so the number needs its own total. */
+function underReplicatedOf({
+  underReplicatedPartitionCount: count,
+  partitionCount,
+}: ClusterDescription): ComponentChildren {
+  if (count === 0) return '0';
+  return (
+    <>
+      {formatCount(count)} <span class="hint">of {formatCount(partitionCount)}, including internal topics</span>
+    </>
+  );
+}
+
 /** `isStale` is true if the description is from before the cluster stopped responding. */
 function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: boolean }) {
   const { brokers, controllers } = cluster;
@@ -98,7 +112,7 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
     'Active brokers': isStale ? unknown : `${activeCount} of ${brokers.length}`,
     Topics: formatCount(topics?.length),
     Partitions: formatCount(topics && sum(topics.map(({ partitionCount }) => partitionCount))),
-    'Under-replicated': isStale ? unknown : formatCount(cluster.underReplicatedPartitionCount),
+    'Under-replicated': isStale ? unknown : underReplicatedOf(cluster),
   };
   return (
     <>
