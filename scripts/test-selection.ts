@@ -102,7 +102,7 @@ export const fullTests: readonly string[] = [
   'packages/testkit/src/{processes,fleet/fleet}',
   'test/{backup,security}/cli',
   'test/{browser,streams}',
-  'test/console/{backup,open,queues,records,secured}',
+  'test/console/{backup,open,outcomes,queues,records,secured,tables}',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
   'apps/cli/src/{commands/{consume,produce},import/changing-source,query/commands}',
   'packages/client/src/integration/{background-producer,consumer-places,linger,many-partitions,producer-retries}',

@@ -238,6 +238,29 @@ describe('the console of a secured cluster', needsChromium, () => {
     await second.page.close();
   });
 
+  test("a user's link shows only their own rules, in full", async () => {
+    const rule = { operation: 'IDEMPOTENT_WRITE', resourceType: 'cluster', allow: true, host: '*' };
+    await fleet.client.admin.users.set('ann', 'a secret');
+    await fleet.client.admin.acls.create(['User:ann', 'User:anna'].map((principal) => ({ ...rule, principal })));
+    await tab.go('access');
+    await logIn(fleet.security.user, fleet.security.password);
+    await tab.click('ann', 'link');
+    await tab.seesRows('ACLs', columns(0), ['User:ann']);
+    assert.deepEqual(await tab.clippedCells('ACLs'), []);
+    await tab.audit();
+  });
+
+  test('a logout while the gateway is unreachable forgets the token', async () => {
+    await tab.page.route('**/*Service/*', (route) => route.abort());
+    await tab.click('Log out');
+    assert.equal(await tab.page.evaluate(() => sessionStorage.getItem('fleetmq.token')), null);
+    await tab.sees('The console keeps trying.');
+    await tab.page.unrouteAll();
+    await tab.sees('You are logged out in this browser.');
+    await tab.page.reload();
+    await tab.sees('User name');
+  });
+
   test('a code from a login that this tab did not start is refused', async () => {
     await tab.page.goto(`${fleet.url}/?code=stray&state=stray`);
     await tab.sees('the login was not started in this tab');

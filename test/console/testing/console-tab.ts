@@ -106,6 +106,15 @@ export class ConsoleTab {
     await waitFor(`the table ${table}`, check, { retryErrors: true, timeoutMs, intervalMs: 100 }).catch(check);
   }
 
+  /** The text of a table's cells that do not fit their column. */
+  clippedCells(table: string): Promise<string[]> {
+    return this.page
+      .locator(`section[aria-label="${table}"] td`)
+      .evaluateAll((cells) =>
+        cells.filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.textContent),
+      );
+  }
+
   async download(button: string): Promise<string> {
     const [download] = await Promise.all([this.page.waitForEvent('download'), this.click(button)]);
     return readFile(await download.path(), 'utf8');
