@@ -276,7 +276,7 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.click(group, 'link');
     await tab.click('Reset offsets');
     await tab.fill({ 'Reset to': ['An offset'], Offset: '250' });
-    await tab.submit('Preview', 'will skip 50 records and process 0 again');
+    await tab.submit('Preview', 'skips 50 records and reads 0 records again');
     await tab.audit();
     assert.equal((await client.admin.groups.describe(group)).lags[0].committedOffset, 200n);
     await tab.click('Reset offsets');
@@ -349,6 +349,8 @@ describe('the console of an open cluster', needsChromium, () => {
     await fleet.processes.kill('broker', 2, 'SIGKILL');
     await tab.sees('Broker 2 is fenced.');
     await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
+    const { underReplicatedPartitionCount, partitionCount } = await client.admin.describeCluster();
+    await tab.sees(`${underReplicatedPartitionCount} of ${partitionCount}, including internal topics`);
   });
 
   test('a topic that has a partition without a leader is listed without its records', async () => {

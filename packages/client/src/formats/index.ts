@@ -16,10 +16,12 @@ export {
 export { backupHealthOf, describeTopicBackup } from './backup.ts';
 export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';
 export { type CurrentValues, readCurrentValues } from './current-values.ts';
+export { type GroupReset, type PartitionReset, resetGroup } from './group-reset.ts';
 export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
 export {
   type AnyJob,
+  describeChanged,
   describeDuplicates,
   describeShortenedTimes,
   formatJob,
@@ -30,6 +32,7 @@ export {
   undecoded,
 } from './queue.ts';
 export { DecodeTally, findSchema, RecordDecoder } from './record-decoder.ts';
+export { findSchemaProblem, isDescriptorSet, schemaFileMiBMax } from './schema-file.ts';
 export {
   enforcementWarnings,
   type FieldOutline,
