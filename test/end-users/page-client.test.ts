@@ -122,6 +122,16 @@ test('a view reports an outage while it loads, and loads without a stream', asyn
   await shows([1, 2]);
 });
 
+test('a call whose last attempt times out reports why the earlier ones failed', async () => {
+  let calls = 0;
+  const failThenHang = () =>
+    ++calls === 1 ? Promise.reject(new TypeError('untrusted')) : new Promise(() => undefined);
+  await assert.rejects(connect({ url, fetch: failThenHang, timeoutMs: 1_000 }), {
+    code: 'NOT_AVAILABLE',
+    message: /untrusted.*its certificate/,
+  });
+});
+
 test('a replay costs under 10 bytes for each token of 5, and chunks need not be text', async () => {
   const answers = { words: Array(1_000).fill('word '), bytes: ['', Uint8Array.of(255), 'a'] };
   await using _worker = backend.queue('answers').work((job) => void answers[job.id].map(job.write));

@@ -123,6 +123,7 @@ export class Calls implements Link {
     const untilMs = clock.monotonicMs() + timeoutMs;
     return withSignal([this.closing, options.signal], async (signal) => {
       let mayRenew = true;
+      let reason: DomainError | undefined;
       for (let attempt = 1; ; attempt++) {
         if (signal.aborted) throw cancelled(signal.reason);
         const mark = tokens.mark();
@@ -141,12 +142,14 @@ export class Calls implements Link {
           return await this.#attempt(send, Math.min(attemptMs, untilMs - clock.monotonicMs()), signal);
         } catch (thrown) {
           const error = tokens.explain(sent, thrown);
-          if (sent !== undefined) onFailure?.(error);
+          if (sent) onFailure?.(error);
+          // The last attempt often has so little time that it only times out, which would hide why the others failed.
+          if (!reason || error.code !== 'TIMEOUT') reason = error;
           // The application may have granted more since it issued the token.
           if (error.code === 'UNAUTHORIZED' && mayRenew && (await tokens.renew(mark))) mayRenew = false;
           else if (error.retriable) await this.backOff(attempt, error, signal);
           else throw error;
-          if (clock.monotonicMs() >= untilMs) throw error;
+          if (clock.monotonicMs() >= untilMs) throw reason;
         }
       }
     });

@@ -53,12 +53,12 @@ export class Tokens implements Denials {
 
   /** Whether `get` has to wait for a new token, which it checks with WhoAmI. */
   get isMissing(): boolean {
-    return this.#token === undefined;
+    return !this.#token;
   }
 
   async get(): Promise<Token> {
     const token = this.#token;
-    if (token === undefined) return await this.#renew();
+    if (!token) return await this.#renew();
     // If this fails, the call that the gateway refuses gets the error.
     if (ambientPorts.clock.wallMs() >= token.freshUntilMs) this.#renew().catch(() => undefined);
     return token;
@@ -81,13 +81,13 @@ export class Tokens implements Denials {
   /** Waits for a token that was requested after `mark`. */
   async renewSince(mark: number): Promise<void> {
     await this.#renewal?.catch(() => undefined);
-    if (this.#count === mark || this.#renewal !== undefined) await this.#renew();
+    if (this.#count === mark || this.#renewal) await this.#renew();
   }
 
   /** Takes what a call with this token threw, and returns the error for its caller. */
   explain(token: Token | undefined, thrown: unknown): DomainError {
     const error = toDomainError(thrown);
-    if (token === undefined || error.code !== 'UNAUTHENTICATED' || !this.canRenew) return error;
+    if (!token || error.code !== 'UNAUTHENTICATED' || !this.canRenew) return error;
     if (token === this.#token) this.#token = undefined;
     return asRetriable(error);
   }
@@ -97,7 +97,7 @@ export class Tokens implements Denials {
       withDeadline(this.#obtain(signal), 'auth.token()', ambientPorts.timers, { timeoutMs: this.#timeoutMs, signal }),
     )
       .catch((error: DomainError) => {
-        if (this.#token === undefined && error.retriable) this.#transport.noteFailure();
+        if (!this.#token && error.retriable) this.#transport.noteFailure();
         throw error;
       })
       .finally(() => {

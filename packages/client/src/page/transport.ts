@@ -102,8 +102,8 @@ export class Transport {
     if (response.ok && response.headers.get('content-type')?.startsWith(type)) return response;
     const error = errorOf(await response.json().catch(() => undefined));
     // A page whose tokens are refused is not connected.
-    if (error !== undefined && error.code !== 'UNAUTHENTICATED') this.#noteResponse();
-    if (error === undefined && response.status === 413)
+    if (error && error.code !== 'UNAUTHENTICATED') this.#noteResponse();
+    if (!error && response.status === 413)
       throw new DomainError('REQUEST_TOO_LARGE', 'the request is too large for the proxy (HTTP 413)');
     throw error ?? new Error(`HTTP ${response.status}`);
   }
