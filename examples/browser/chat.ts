@@ -23,7 +23,7 @@ function sendOnSubmit(client: Client): void {
       await producer.send(topic, message, { key: author.value });
       showStatus('live', 'Live');
     } catch (error) {
-      text.value ||= message;
+      text.value = `${message} ${text.value}`.trimEnd();
       showStatus('failed', String(error));
     }
   });
@@ -46,10 +46,23 @@ function showStatus(state: 'live' | 'failed', message: string): void {
   status.textContent = message;
 }
 
+/** The page may have been opened during an outage, so this keeps trying. */
+async function createTopic(client: Client): Promise<void> {
+  while (true) {
+    try {
+      // A single partition gives every tab the same order.
+      await client.admin.topics.create(topic, { partitions: 1, ifNotExists: true });
+      return;
+    } catch (error) {
+      showStatus('failed', String(error));
+      await new Promise((resolve) => setTimeout(resolve, 3000));
+    }
+  }
+}
+
 try {
-  const client = await connect({ url: GATEWAY_URL, protocol: 'grpc-web' });
-  // A single partition gives every tab the same order.
-  await client.admin.topics.create(topic, { partitions: 1, ifNotExists: true });
+  const client = await connect({ url: GATEWAY_URL, protocol: 'grpc-web', ping: false });
+  await createTopic(client);
   sendOnSubmit(client);
   showStatus('live', 'Live');
   const consumer = client.consumer({ topic, from: 'earliest', key: codec.string, value: codec.string });

@@ -109,7 +109,24 @@ async function follow(t, page) {
 
 test('events survive a crash', (t) => follow(t, 'docs/start/events.md'));
 
-test('a page is live, also after a crash', (t) => follow(t, 'docs/start/live-page.md'));
+test('a page is live, also after a crash', async (t) => {
+  await follow(t, 'docs/start/live-page.md');
+  await t.test('it fits a phone, and recovers from a reload during a long outage', needsChromium, async () => {
+    const phone = await newTab(browser, { isMobile: true, viewport: { width: 390, height: 760 } });
+    const shows = (pattern) => waitFor(String(pattern), async () => pattern.test(await phone.textContent('pre')));
+    await phone.clock.install();
+    await enter('kill -9 PID', '');
+    await Promise.all([phone.waitForEvent('requestfailed', { timeout: 120_000 }), phone.goto(tab.url())]);
+    await shows(/^Connecting…$/);
+    await waitFor('the outage is reported', async () => {
+      await phone.clock.fastForward(31_000);
+      return (await phone.textContent('pre')).startsWith('no response from a gateway');
+    });
+    assert.equal(await phone.evaluate('document.documentElement.scrollWidth'), 390);
+    await enter('npx fleetmq server', '');
+    await shows(/^Ada: latte\nGrace: espresso\nLinus: cocoa$/);
+  });
+});
 
 test('a worker retries a job, serves later ones, and stops at Ctrl-C', async (t) => {
   await follow(t, 'docs/start/jobs.md');

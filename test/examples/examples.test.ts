@@ -103,7 +103,16 @@ test('a chat message reaches another tab as text, over gRPC-Web', needsChromium,
   const [url] = await waitFor('the page is served', () => /http:\S+(?=\n)/.exec(server.output));
   await using browser = await launchChromium();
   const [writer, reader] = [await newTab(browser), await newTab(browser)];
-  for (const tab of [writer, reader]) await tab.goto(url);
+  await writer.goto(url);
+  // The reader opens the page during an outage that outlasts the client's timeout.
+  await reader.clock.install();
+  await reader.route(`${fleet.url}/**`, (route) => route.abort());
+  await reader.goto(url);
+  await waitFor('the outage is reported', async () => {
+    await reader.clock.fastForward(60_000);
+    return reader.locator('output.failed').isVisible();
+  });
+  await reader.unrouteAll();
   await reader.getByText('Live').waitFor();
   await writer.getByLabel('Message', { exact: true }).fill('<i>hello</i>');
   const [request] = await Promise.all([writer.waitForRequest(/Produce/), writer.getByText('Send').click()]);
