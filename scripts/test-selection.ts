@@ -59,7 +59,7 @@ export const fullTests: readonly string[] = [
   'test/docs/guides/{authentication,backup,browsers,containers,data,deployment,erasing,install,kafka,monitoring,other-languages,outbox,proxy}',
   'test/docs/guides/{runbooks,runbooks-servers,security,servers,settings,start-cluster,tiered-storage,tracing}',
   'test/docs/{operations,other-languages}',
-  'test/examples/{assistant,chat,examples}',
+  'test/examples/{assistant,chat,chat-failures,examples}',
   // Tests that need root, Compose, Helm, PostgreSQL, Prometheus or SeaweedFS.
   'tools/faults/src/{chaos/slot,power/image-disk}',
   'services/broker/src/stores/{s3-store,stores}',

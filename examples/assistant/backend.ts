@@ -1,16 +1,17 @@
-/** Serves the pages and their login, and decides what a user's token allows. */
+/** Serves the pages and their login, decides what a user's token allows, and erases a deleted account's data. */
 import type { Client } from '@fleetmq/client';
-import { openAccounts } from '../common/accounts.ts';
+import { openAccounts, type User } from '../common/accounts.ts';
+import { eraseAll, startDeletions } from '../common/deletions.ts';
 import { type Site, serveSite } from '../common/site.ts';
 import { conversationsTopic, questionsQueue, turnsTopic } from './shared.ts';
 
 const files = ['index.html', 'app.tsx', 'use-chat.html', 'use-chat.tsx', 'style.css'];
 
 export async function startBackend(client: Client, gatewayUrl: string, port: number): Promise<Site> {
-  async function createToken(user: string): Promise<string> {
-    const ofUser = { resourceType: 'key', keyPrefix: `${user}/` } as const;
+  async function createToken(user: User): Promise<string> {
+    const ofUser = { resourceType: 'key', keyPrefix: `${user.id}/` } as const;
     const { token } = await client.createToken({
-      subject: user,
+      subject: user.id,
       scope: [
         { operation: 'ALL', resourceName: questionsQueue, ...ofUser },
         { operation: 'ALL', resourceName: conversationsTopic, ...ofUser },
@@ -20,12 +21,20 @@ export async function startBackend(client: Client, gatewayUrl: string, port: num
     return token;
   }
 
+  /** The jobs go first, with their chunks, so that no worker starts another answer. */
+  async function eraseUser(id: string): Promise<void> {
+    for (const topic of [questionsQueue, turnsTopic, conversationsTopic])
+      await eraseAll(client, topic, { keyPrefix: `${id}/` });
+  }
+
+  const accounts = await openAccounts(client, 'assistant');
+  const deletions = startDeletions(client, 'assistant', accounts, eraseUser);
   return serveSite({
     app: 'assistant',
     files: files.map((name) => `${import.meta.dirname}/web/${name}`),
     gatewayUrl,
     port,
-    accounts: await openAccounts(client, 'assistant'),
-    calls: { '/token': createToken },
+    accounts,
+    calls: { '/token': createToken, '/delete-account': deletions.request },
   });
 }

@@ -5,11 +5,11 @@ import type { AddressInfo } from 'node:net';
 import { basename, extname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { build, type OutputFile } from 'esbuild';
-import type { Accounts } from './accounts.ts';
+import type { Accounts, User } from './accounts.ts';
 import { Refusal } from './refusal.ts';
 
 /** Handles a POST of a user who has logged in. `field` reads the request's form. */
-type Call = (user: string, field: (name: string) => string) => Promise<unknown>;
+type Call = (user: User, field: (name: string) => string) => Promise<unknown>;
 
 export interface SiteOptions {
   /** Names the session's cookie. */
@@ -20,7 +20,7 @@ export interface SiteOptions {
   readonly gatewayUrl: string;
   readonly port: number;
   readonly accounts: Accounts;
-  /** By path. The page fetches its token from `/token`. */
+  /** By path. Every app needs `/token` and `/delete-account`. */
   readonly calls: Readonly<Record<`/${string}`, Call>>;
 }
 
@@ -84,7 +84,7 @@ async function call(site: SiteOptions, request: IncomingMessage, response: Serve
   }
   const session = new RegExp(`(?:^|; )${app}=([\\w-]+)`).exec(request.headers.cookie ?? '')?.[1] ?? '';
   const user = await accounts.userOf(session);
-  if (request.url === '/user') return user;
+  if (request.url === '/user') return JSON.stringify(user ?? { id: '', name: '' });
   if (user === undefined) throw new Refusal(401, 'Please log in.');
   if (request.url === '/logout') return accounts.logOut(user, session);
   const handle = new Map(Object.entries(calls)).get(request.url ?? '');

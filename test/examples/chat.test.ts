@@ -69,6 +69,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
   /** Each tab gets a window of its own, so that all of them are visible. */
   async function openTab(profile: BrowserContext, address: string): Promise<Page> {
     const page = await profile.newPage({ type: 'window' });
+    page.on('dialog', (dialog) => dialog.accept());
     await page.goto(address, { timeout: 0 });
     return page;
   }
@@ -107,7 +108,8 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
     await waitFor(what, hasThem, { retryErrors: true, intervalMs: 50 });
   }
   const showsRooms = (page: Page, rooms: string[]) => shows(page, 'nav a', rooms);
-  const showsMessages = (page: Page, messages: string[]) => shows(page, '[role=log] p', messages);
+  const showsMessages = (page: Page, messages: string[]) =>
+    shows(page, '[role=log] li:not(.sending, .failed) p', messages);
   const showsMembers = (page: Page, members: string[]) => shows(page, 'aside li span', members);
 
   async function createRoom(page: Page, name: string, guest: string): Promise<string> {
@@ -127,16 +129,24 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
     return page.evaluate(send, [path, fields]);
   }
 
+  const idOf = (page: Page): Promise<string> =>
+    page.evaluate(async () => {
+      const response = await fetch('/user', { method: 'POST', headers: { 'x-requested-with': '1' } });
+      return (await response.json()).id;
+    });
+
+  const message = (text: string) => JSON.stringify({ id: text, text });
   const write = (topic: string, rows: [key: string, value: string][]) =>
     fleet.client.producer().send(rows.map(([key, value]) => ({ topic, key, value })));
 
   test("a page reloads instead of using another user's token", async (t) => {
     const page = await logIn(await newProfile(t, browsers.chromium), 'first');
+    const subject = await idOf(page);
     assert.equal(await post(page, '/login', { user: 'second', password: "second's password" }), 200);
     // The revocation makes the page ask for a token now, instead of in some minutes.
     const auth = { username: 'backend', password: 'a password for the test' };
     await using backend = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth });
-    await backend.revokeTokens({ subject: 'first' });
+    await backend.revokeTokens({ subject });
     await shows(page, 'nav h2, [role=status]', ['second', 'connected']);
   });
 
@@ -148,6 +158,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       const [hostName, guestName] = [`ann-${hosts}`, `bob-${guests}`];
       const host = await logIn(await newProfile(t, browsers[hosts]), hostName);
       const guest = await logIn(await newProfile(t, browsers[guests]), guestName);
+      const guestId = await idOf(guest);
       const lunch = await createRoom(host, 'lunch', guestName);
       const plans = await createRoom(host, '<b>plans</b>', guestName);
       await showsRooms(guest, ['<b>plans</b>', 'lunch']);
@@ -157,7 +168,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       const old = numbered('old ', 60);
       await write(
         'chat.messages',
-        old.map((text) => [lunch, text]),
+        old.map((text) => [lunch, message(text)]),
       );
       for (const text of ['<img src=x>', 'oops', 'hello']) await enter(host, 'Message', text);
       await showsRooms(guest, ['<b>plans</b> 3', 'lunch 9+']);
@@ -209,8 +220,8 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       const denied = { code: 'UNAUTHORIZED' };
       const send = (topic: string, key: string) => client.producer().send(topic, 'true', { key });
       await assert.rejects(send('chat.presence', plans), denied);
-      await assert.rejects(send('chat.members', `${guestName}/${plans}`), denied);
-      await assert.rejects(send('chat.rooms', `${guestName}/${plans}`), denied);
+      await assert.rejects(send('chat.members', `${guestId}/${plans}`), denied);
+      await assert.rejects(send('chat.rooms', `${guestId}/${plans}`), denied);
       await assert.rejects(client.history({ topic: 'chat.messages', onlyKeys: [plans] }), denied);
       await assert.rejects(client.history({ topic: 'chat.presence', onlyKeys: [plans] }), denied);
 
@@ -236,15 +247,17 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
   test('five tabs, with 300 rooms each, use one stream each over HTTP/1.1', async (t) => {
     const user = 'cat';
     const rooms = numbered('room-', 300);
-    const rows = rooms.map((room) => [`${user}/${room}`, JSON.stringify(room)]);
-    for (const topic of ['chat.members', 'chat.rooms']) await write(topic, rows);
-    await write('chat.rosters', [[`${rooms[0]}/${user}`, 'true']]);
-    await write(
-      'chat.messages',
-      rooms.map((room) => [room, 'old']),
-    );
     const profile = await newProfile(t, browsers.chromium);
     const tabs = [await logIn(profile, user)];
+    const id = await idOf(tabs[0]);
+    const rows = rooms.map((room) => [`${id}/${room}`, JSON.stringify(room)]);
+    for (const topic of ['chat.members', 'chat.rooms']) await write(topic, rows);
+    await write('chat.rosters', [[`${rooms[0]}/${id}`, JSON.stringify({ name: user, isMember: true })]]);
+    await write(
+      'chat.messages',
+      rooms.map((room) => [room, message('old')]),
+    );
+    await tabs[0].goto(url);
     await openRoom(tabs[0], rooms[0]);
     for (let index = 0; index < 5; index++) {
       tabs[index] ??= await openTab(profile, `${url}/#${rooms[0]}`);
@@ -263,7 +276,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
     }
     await write(
       'chat.messages',
-      rooms.slice(1).map((room) => [room, 'new']),
+      rooms.slice(1).map((room) => [room, message('new')]),
     );
     for (const tab of tabs) {
       await showsMessages(tab, ['old', ...sent]);

@@ -1,7 +1,7 @@
 /** The list of conversations. The address names the open one, so you can return to it, or open it in another tab. */
 import { type ReactNode, useMemo, useState } from 'react';
 import { useHash } from '../../common/web/hooks.ts';
-import { CurrentUser, renderAfterLogin } from '../../common/web/session.tsx';
+import { CurrentUser, DeleteAccount, renderAfterLogin } from '../../common/web/session.tsx';
 import { useConversations } from './conversations.ts';
 import { Thread } from './thread.tsx';
 
@@ -36,6 +36,7 @@ function Assistant(): ReactNode {
             </li>
           ))}
         </ul>
+        <DeleteAccount />
       </nav>
       <main>
         <header>

@@ -17,14 +17,14 @@ const producer = client.producer({ value: codec.json<Conversation>() });
 
 /** Adds the job first, so that a tab which learns of the question can always find it. */
 export async function ask(conversation: string, title: string, latest: Question): Promise<void> {
-  const key = `${user}/${conversation}`;
+  const key = `${user.id}/${conversation}`;
   await questions.add(latest.question, { key, jobId: latest.id });
   await producer.send(conversationsTopic, { title, latest, askedAtMs: Date.now() }, { key });
 }
 
 /** Returns the conversations by their IDs, and whether they have loaded. */
 export function useConversations(): [Map<string, Conversation>, boolean] {
-  return useRows<Conversation>(conversationsTopic, `${user}/`);
+  return useRows<Conversation>(conversationsTopic, `${user.id}/`);
 }
 
 export interface History {
@@ -36,7 +36,7 @@ export interface History {
 
 export function useHistory(id: string, conversation: Conversation | undefined): History {
   const view = useMemo(
-    () => client.view({ topic: turnsTopic, onlyKeys: [`${user}/${id}`], value: codec.json<Turn>() }),
+    () => client.view({ topic: turnsTopic, onlyKeys: [`${user.id}/${id}`], value: codec.json<Turn>() }),
     [id],
   );
   const { records, status } = useLive(view);

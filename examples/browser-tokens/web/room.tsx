@@ -1,10 +1,15 @@
 /** The open room: its messages, and its members. */
-import { codec, type ViewRecord } from '@fleetmq/client/page';
+import type { ViewRecord } from '@fleetmq/client/page';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
-import { client, post, showError, user } from '../../common/web/api.ts';
+import { client, post, user } from '../../common/web/api.ts';
+import { ConfirmButton } from '../../common/web/confirm-button.tsx';
 import { useLive, useRows } from '../../common/web/hooks.ts';
 import { Prompt } from '../../common/web/prompt.tsx';
+import type { Message, RosterEntry } from '../shared.ts';
 import { Avatar } from './avatar.tsx';
+import { Members } from './members.tsx';
+import { messageOptions } from './messages.ts';
+import { deliver, forget, sendMessage, type Unsent, useUnsent } from './outbox.ts';
 
 const producer = client.producer();
 const times = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
@@ -17,18 +22,22 @@ interface Props {
 }
 
 export function Room({ room, name, seen }: Props): ReactNode {
-  const view = useMemo(() => client.view({ topic: 'chat.messages', onlyKeys: [room], value: codec.string }), [room]);
+  const view = useMemo(() => client.view({ ...messageOptions, onlyKeys: [room] }), [room]);
   const { records, hasOlder } = useLive(view);
+  const unsent = useUnsent(room, records);
+  const [roster] = useRows<RosterEntry>('chat.rosters', `${room}/`);
+  const nameOf = (id = ''): string => roster.get(id)?.name ?? '…';
   const presence = useMemo(() => client.presence<'typing'>('chat.presence', room), [room]);
   const { members } = useLive(presence);
   useEffect(() => presence.set(), [presence]);
-  const typing = members.filter(({ subject, state }) => state === 'typing' && subject !== user);
-  const newest = records.at(-1)?.offset;
+  const typing = members.filter(({ subject, state }) => state === 'typing' && subject !== user.id);
+  // A message that was stored twice appears at its first position, but has the later offset.
+  const newest = Math.max(-1, ...records.map(({ offset }) => offset));
   useEffect(() => {
     // If a slower tab overwrites the marker with an older one, this runs again.
     function markSeen(): void {
-      if (newest === undefined || seen === undefined || newest <= seen || document.hidden) return;
-      producer.send('chat.read', JSON.stringify(newest), { key: `${user}/${room}` }).catch(console.warn);
+      if (seen === undefined || newest <= seen || document.hidden) return;
+      producer.send('chat.read', JSON.stringify(newest), { key: `${user.id}/${room}` }).catch(console.warn);
     }
     markSeen();
     document.addEventListener('visibilitychange', markSeen);
@@ -36,9 +45,9 @@ export function Room({ room, name, seen }: Props): ReactNode {
   }, [room, newest, seen]);
   // A narrow screen has space for either the messages or the members.
   const [showsMembers, setShowsMembers] = useState(false);
-  function send(text: string): Promise<unknown> {
+  async function send(text: string): Promise<void> {
     presence.set();
-    return producer.send('chat.messages', text, { key: room });
+    sendMessage(room, text);
   }
   return (
     <>
@@ -53,7 +62,10 @@ export function Room({ room, name, seen }: Props): ReactNode {
         <div className="history" role="log">
           <ul>
             {records.map((message) => (
-              <Line key={message.id} message={message} />
+              <Line key={message.id} message={message} author={nameOf(message.subject)} />
+            ))}
+            {unsent.map((message) => (
+              <UnsentLine key={message.id} message={message} />
             ))}
           </ul>
           {hasOlder && (
@@ -62,54 +74,52 @@ export function Room({ room, name, seen }: Props): ReactNode {
             </button>
           )}
         </div>
-        <small className="typing">{typing.map(({ subject }) => `${subject} is typing… `)}</small>
+        <small className="typing">{typing.map(({ subject }) => `${nameOf(subject)} is typing… `)}</small>
         <Prompt label="Message" button="Send" onSubmit={send} onInput={() => presence.set('typing', { forMs: 5000 })} />
       </main>
-      <Members room={room} online={members.map(({ subject }) => subject)} />
+      <Members room={room} roster={roster} online={members.map(({ subject }) => subject)} />
     </>
   );
 }
 
-function Line({ message }: { readonly message: ViewRecord<string> }): ReactNode {
-  const { key, partition, offset, subject, timestampMs, value } = message;
-  const erase = () =>
-    post('/delete', { room: key, partition: String(partition), offset: String(offset) }).catch(showError);
+function Line({ message, author }: { readonly message: ViewRecord<Message>; readonly author: string }): ReactNode {
+  const { key, subject, timestampMs, value, replaces } = message;
+  async function erase(): Promise<void> {
+    // A retry may have stored the message more than once.
+    for (const { partition, offset } of [...replaces, message])
+      await post('/delete', { room: key, partition: String(partition), offset: String(offset) });
+  }
   return (
     <li>
-      <Avatar name={subject} />
+      <Avatar name={author} />
       <header>
-        <b>{subject}</b>
+        <b>{author}</b>
         <small>{times.format(timestampMs)}</small>
-        {subject === user && (
-          <button type="button" onClick={erase}>
-            Delete
-          </button>
-        )}
+        {subject === user.id && <ConfirmButton label="Delete" question="Delete this message?" onConfirm={erase} />}
       </header>
-      <p>{value}</p>
+      <p>{value.text}</p>
     </li>
   );
 }
 
-function Members({ room, online }: { readonly room: string; readonly online: string[] }): ReactNode {
-  const [roster] = useRows('chat.rosters', `${room}/`);
+function UnsentLine({ message }: { readonly message: Unsent }): ReactNode {
+  const { id, text, state } = message;
   return (
-    <aside>
-      <h3>Members</h3>
-      <ul>
-        {[...roster.keys()].sort().map((member) => (
-          <li key={member}>
-            <Avatar name={member} />
-            <span>
-              {member} {online.includes(member) && <small className="online">online</small>}
-            </span>
-            <button type="button" onClick={() => post('/remove', { room, user: member }).catch(showError)}>
-              {member === user ? 'Leave' : 'Remove'}
+    <li className={state}>
+      <Avatar name={user.name} />
+      <header>
+        <b>{user.name}</b>
+        <small>{state === 'sending' ? 'Sending…' : 'Not sent'}</small>
+        {state === 'failed' && (
+          <>
+            <button type="button" onClick={() => deliver(message)}>
+              Retry
             </button>
-          </li>
-        ))}
-      </ul>
-      <Prompt label="User to invite" button="Invite" onSubmit={(guest) => post('/invite', { room, user: guest })} />
-    </aside>
+            <ConfirmButton label="Discard" question="Discard this message?" onConfirm={async () => forget(id)} />
+          </>
+        )}
+      </header>
+      <p>{text}</p>
+    </li>
   );
 }

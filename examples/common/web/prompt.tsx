@@ -1,4 +1,4 @@
-import { type ReactNode, useState } from 'react';
+import { type MouseEvent, type ReactNode, useState } from 'react';
 import { showError } from './api.ts';
 
 interface Props {
@@ -10,7 +10,7 @@ interface Props {
   readonly onStop?: (() => Promise<unknown>) | undefined;
 }
 
-/** A form with one field. It is cleared at once, and gets its text back if `onSubmit` fails. */
+/** A form with one field. It is cleared at once, and gets its text back, before any newer text, if `onSubmit` fails. */
 export function Prompt({ label, button, onSubmit, onInput, onStop }: Props): ReactNode {
   const [text, setText] = useState('');
   function submit(event: { preventDefault(): void }): void {
@@ -18,12 +18,12 @@ export function Prompt({ label, button, onSubmit, onInput, onStop }: Props): Rea
     if (onStop) return;
     setText('');
     onSubmit(text).catch((error) => {
-      setText((typed) => typed || text);
+      setText((typed) => `${text} ${typed}`.trimEnd());
       showError(error);
     });
   }
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={submit} onClickCapture={ignoreSecondClick}>
       <input
         aria-label={label}
         placeholder={label}
@@ -42,4 +42,11 @@ export function Prompt({ label, button, onSubmit, onInput, onStop }: Props): Rea
       )}
     </form>
   );
+}
+
+/** The first click of a double click can replace the button with its opposite, which must not get the second one. */
+function ignoreSecondClick(event: MouseEvent): void {
+  if (event.detail < 2) return;
+  event.preventDefault();
+  event.stopPropagation();
 }

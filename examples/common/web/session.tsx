@@ -1,14 +1,15 @@
-/** The login form, and the name of the user who has logged in. */
+/** The login form, and the controls of the user who has logged in. */
 import { type ReactNode, StrictMode, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { client, post, showError, user } from './api.ts';
+import { ConfirmButton } from './confirm-button.tsx';
 
 const onConnection = (listener: () => void): (() => void) => client.on('connection', listener);
 const reload = (): void => location.reload();
 
 /** Renders `app` if a user has logged in, and otherwise the login form. */
 export function renderAfterLogin(app: ReactNode): void {
-  createRoot(document.querySelector('#app')!).render(<StrictMode>{user ? app : <Login />}</StrictMode>);
+  createRoot(document.querySelector('#app')!).render(<StrictMode>{user.id ? app : <Login />}</StrictMode>);
 }
 
 export function CurrentUser(): ReactNode {
@@ -16,16 +17,32 @@ export function CurrentUser(): ReactNode {
   return (
     <>
       <div>
-        <h2>{user}</h2>
+        <h2>{user.name}</h2>
         <small role="status" className={connection}>
           {connection}
         </small>
       </div>
-      <button type="button" onClick={() => post('/logout').then(reload, showError)}>
+      <button type="button" onClick={() => endSession('/logout').catch(showError)}>
         Log out
       </button>
     </>
   );
+}
+
+export function DeleteAccount(): ReactNode {
+  return (
+    <ConfirmButton
+      label="Delete account"
+      question="Delete your account and everything that you have written? This cannot be undone."
+      onConfirm={() => endSession('/delete-account')}
+    />
+  );
+}
+
+async function endSession(path: string): Promise<void> {
+  await post(path);
+  sessionStorage.clear();
+  reload();
 }
 
 function Login(): ReactNode {
