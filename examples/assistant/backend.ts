@@ -3,7 +3,7 @@ import type { Client } from '@fleetmq/client';
 import { openAccounts, type User } from '../common/accounts.ts';
 import { eraseAll, startDeletions } from '../common/deletions.ts';
 import { type Site, serveSite } from '../common/site.ts';
-import { conversationsTopic, questionsQueue, turnsTopic } from './shared.ts';
+import { askedTopic, conversationsTopic, questionsQueue, turnsTopic } from './shared.ts';
 
 const files = ['index.html', 'app.tsx', 'use-chat.html', 'use-chat.tsx', 'style.css'];
 
@@ -15,6 +15,7 @@ export async function startBackend(client: Client, gatewayUrl: string, port: num
       scope: [
         { operation: 'ALL', resourceName: questionsQueue, ...ofUser },
         { operation: 'ALL', resourceName: conversationsTopic, ...ofUser },
+        { operation: 'ALL', resourceName: askedTopic, ...ofUser },
         { operation: 'READ', resourceName: turnsTopic, ...ofUser },
       ],
     });
@@ -23,7 +24,7 @@ export async function startBackend(client: Client, gatewayUrl: string, port: num
 
   /** The jobs go first, with their chunks, so that no worker starts another answer. */
   async function eraseUser(id: string): Promise<void> {
-    for (const topic of [questionsQueue, turnsTopic, conversationsTopic])
+    for (const topic of [questionsQueue, askedTopic, turnsTopic, conversationsTopic])
       await eraseAll(client, topic, { keyPrefix: `${id}/` });
   }
 

@@ -1,7 +1,7 @@
 /** Run once by an administrator: creates the topics, the queues, and the user that the backend logs in as. */
 import { backendPassword, connectAsAdmin } from '../common/cluster.ts';
 import { deletionSettings } from '../common/deletions.ts';
-import { conversationsTopic, questionsQueue, turnsTopic } from './shared.ts';
+import { askedTopic, conversationsTopic, questionsQueue, turnsTopic } from './shared.ts';
 
 await using client = await connectAsAdmin();
 const { admin } = client;
@@ -10,6 +10,7 @@ const streamTopic = 'assistant.chunks';
 const expiringTable = { 'cleanup.policy': 'compact,delete', 'retention.ms': '30d' };
 const topics = {
   [conversationsTopic]: { ...expiringTable, erasable: 'true', 'max.message.bytes': '64KiB' },
+  [askedTopic]: { erasable: 'true', 'retention.ms': '30d', 'max.message.bytes': '64KiB' },
   [turnsTopic]: { erasable: 'true', 'retention.ms': '30d' },
   // Chunks are needed only for as long as the queue remembers their job.
   [streamTopic]: { erasable: 'true', 'retention.ms': '1d', 'segment.ms': '1h', 'backup.enable': 'false' },

@@ -1,7 +1,9 @@
-/** What the page and the backend agree on. Every job and record has the key `USER/CONVERSATION`. */
+/** What the page and the backend agree on. Every job and record has the key `USER/CONVERSATION`, made of two random IDs. */
 
 /** A queue with a job for each question. The job's value is the question's text. */
 export const questionsQueue = 'assistant.questions';
+/** A topic with each `Question`, from which any tab learns which jobs to follow. Pages write to it. */
+export const askedTopic = 'assistant.asked';
 /** A topic with a `Turn` for each question that was answered or stopped. Only workers write to it. */
 export const turnsTopic = 'assistant.turns';
 /** A table with a `Conversation` for each key. Pages write to it. */
@@ -20,7 +22,5 @@ export interface Turn extends Question {
 
 export interface Conversation {
   readonly title: string;
-  /** Until this question has a turn, any tab can follow its job. */
-  readonly latest: Question;
   readonly askedAtMs: number;
 }

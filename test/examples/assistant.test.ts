@@ -16,6 +16,7 @@ import { startProgram } from './testing/programs.ts';
 describe('the assistant', needsChromium, () => {
   const stack = new AsyncDisposableStack();
   const password = 'a password for the test';
+  const headers = { 'x-requested-with': 'test' };
   let fleet: Fleet;
   let browser: Browser;
   let env: Record<string, string>;
@@ -110,6 +111,7 @@ describe('the assistant', needsChromium, () => {
     await tab.shows('failed: What if every attempt fails? -> There is no answer. Error: the model is overloaded');
     await tab.ask('Why?');
     await tab.shows(
+      'failed: What if every attempt fails? -> There is no answer. Error: the model is overloaded',
       'answered: Why? -> I am only a script, so I cannot answer "Why?". That was question 1 of this conversation.',
     );
     await tab.lists('What if every attempt fails?', 'What if the job has to restart?');
@@ -155,9 +157,9 @@ describe('the assistant', needsChromium, () => {
     await tab.shows(first, 'failed: second -> There is no answer. Error: no model');
     await tab.reload();
     await tab.shows(first, 'failed: second -> There is no answer. Error: no model');
-    await tab.button('Try again').click();
+    await tab.button('Try again').dblclick();
     (await nextRun()).end('at last');
-    await tab.shows(first, 'answered: second -> at last');
+    await tab.shows(first, 'failed: second -> There is no answer. Error: no model', 'answered: second -> at last');
     assert.deepEqual(runs, []);
   });
 
@@ -205,17 +207,17 @@ describe('the assistant', needsChromium, () => {
 
   test("a user's token reaches only that user's conversations, and ends with the login", async (t) => {
     const tab = await logIn(t, 'eve');
-    const headers = { 'x-requested-with': 'test' };
+    const { id } = await (await tab.request.post(`${url}user`, { headers })).json();
     const token = await (await tab.request.post(`${url}token`, { headers })).text();
     await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } });
     const read = (topic, key) => client.history({ topic, onlyKeys: [key] });
     const denied = { code: 'UNAUTHORIZED' };
-    for (const topic of ['assistant.turns', 'assistant.conversations']) {
-      assert.deepEqual((await read(topic, 'eve/1')).records, []);
+    for (const topic of ['assistant.turns', 'assistant.asked', 'assistant.conversations']) {
+      assert.deepEqual((await read(topic, `${id}/1`)).records, []);
       await assert.rejects(read(topic, 'bob/1'), denied);
     }
     await assert.rejects(client.queue('assistant.questions').add('text', { key: 'bob/1' }), denied);
-    await assert.rejects(client.producer().send('assistant.turns', '{}', { key: 'eve/1' }), denied);
+    await assert.rejects(client.producer().send('assistant.turns', '{}', { key: `${id}/1` }), denied);
     await tab.button('Log out').click();
     await tab.getByLabel('Password').waitFor();
     assert.equal((await tab.request.post(`${url}token`, { headers })).status(), 401);
@@ -254,7 +256,139 @@ describe('the assistant', needsChromium, () => {
 
     await tab.ask('third');
     for (let attempt = 1; attempt <= 3; attempt++) (await nextRun()).destroy(new Error('no model'));
-    await tab.showsMessages(...stopped, 'third', '', 'Error: no model');
+    await tab.showsMessages(...stopped, 'third', 'There is no answer. Error: no model');
     assert.deepEqual(runs, []);
+  });
+
+  test('two tabs with useChat show the same conversation, and either stops its answer', async (t) => {
+    const { nextRun } = startModel(t);
+    const one = await logIn(t, 'gil', `${url}use-chat.html#shared`);
+    const two = await openTab(one.context(), one.url());
+    await one.ask('first');
+    (await nextRun()).end('from one');
+    for (const tab of [one, two]) await tab.showsMessages('first', 'from one');
+    await two.ask('second');
+    const run = await nextRun();
+    run.write('so far');
+    const messages = ['first', 'from one', 'second', 'so far'];
+    for (const tab of [one, two]) await tab.showsMessages(...messages);
+    await one.button('Stop').click();
+    await waitFor("the model's signal to abort", () => run.signal.aborted);
+    for (const tab of [one, two]) {
+      await tab.button('Ask').waitFor();
+      await tab.showsMessages(...messages);
+    }
+  });
+
+  /** Holds the tab's writes until the returned function is called. */
+  async function holdWrites(tab) {
+    const { promise, resolve } = Promise.withResolvers();
+    await tab.route('**/Publish', (route) => promise.then(() => route.continue()));
+    return resolve;
+  }
+
+  test('a double click asks once, and does not press the Stop button that appears', async (t) => {
+    const { runs, nextRun } = startModel(t);
+    const tab = await logIn(t, 'hal');
+    const release = await holdWrites(tab);
+    await tab.button('reload').dblclick();
+    release();
+    (await nextRun()).end('once');
+    const first = 'answered: What happens if I reload the page? -> once';
+    await tab.shows(first);
+    await tab.getByLabel('Question').fill('next');
+    await tab.button('Ask').dblclick();
+    const run = await nextRun();
+    run.end('whole');
+    await tab.shows(first, 'answered: next -> whole');
+    assert.deepEqual([run.question, runs], ['next', []]);
+  });
+
+  test('Stop ends the questions of two tabs that have asked at the same time', async (t) => {
+    const { runs, nextRun } = startModel(t);
+    const one = await logIn(t, 'ida', `${url}#shared`);
+    const two = await openTab(one.context(), one.url());
+    const release = await holdWrites(two);
+    await two.ask('late');
+    await one.ask('early');
+    const run = await nextRun();
+    run.write('so far');
+    await one.shows('writing: early -> so far');
+    release();
+    await one.shows('writing: early -> so far', 'writing: late -> ');
+    await one.button('Stop').click();
+    for (const tab of [one, two]) await tab.shows('stopped: early -> so far', 'stopped: late -> ');
+    await waitFor("the model's signal to abort", () => run.signal.aborted);
+    for (const late of runs) await waitFor('the late run to abort', () => late.signal.aborted);
+  });
+
+  test('a stopped answer that no worker has stored stays after the next question and a reload', async (t) => {
+    const worker = backend.queue('assistant.questions').work(
+      async (job) => {
+        await job.write('so far');
+        await waitFor('the cancellation', () => job.signal.aborted);
+      },
+      { concurrency: 2 },
+    );
+    const tab = await logIn(t, 'jo', `${url}#one`);
+    await tab.ask('long');
+    await tab.shows('writing: long -> so far');
+    await tab.button('Stop').click();
+    await tab.shows('stopped: long -> so far');
+    await worker.close();
+    const { nextRun } = startModel(t);
+    await tab.ask('more');
+    (await nextRun()).end('done');
+    await tab.shows('stopped: long -> so far', 'answered: more -> done');
+    await tab.reload();
+    await tab.shows('stopped: long -> so far', 'answered: more -> done');
+  });
+
+  test('a question that is asked again after a failure is answered once', async (t) => {
+    const { runs, nextRun } = startModel(t);
+    const tab = await logIn(t, 'kim', `${url}#one`);
+    await tab.route('**/Publish', (route) =>
+      route.request().postDataJSON().topic === 'assistant.asked' ? route.fulfill({ status: 413 }) : route.continue(),
+    );
+    await tab.ask('why');
+    (await nextRun()).end('because');
+    await waitFor('the question is back', async () => (await tab.getByLabel('Question').inputValue()) === 'why');
+    await tab.unrouteAll();
+    await tab.button('Ask').click();
+    await tab.shows('answered: why -> because');
+    assert.deepEqual(runs, []);
+  });
+
+  test('deleting an account ends its sessions and its running answer, and erases only its data', async (t) => {
+    const { nextRun } = startModel(t);
+    const other = await logIn(t, 'lee');
+    await other.ask('mine');
+    (await nextRun()).end('kept');
+    const tab = await logIn(t, 'max');
+    const { id } = await (await tab.request.post(`${url}user`, { headers })).json();
+    await tab.ask('secret');
+    (await nextRun()).end('stored');
+    await tab.ask('running');
+    const run = await nextRun();
+    run.write('so far');
+    await tab.shows('answered: secret -> stored', 'writing: running -> so far');
+    const phone = await logIn(t, 'max');
+
+    tab.once('dialog', (dialog) => dialog.accept());
+    await tab.button('Delete account').click();
+    for (const each of [tab, phone]) await each.getByLabel('Password').waitFor();
+    await waitFor("the model's signal to abort", () => run.signal.aborted);
+    await waitFor('the jobs have ended', async () => {
+      const describe = (name) => fleet.client.admin.queues.describe(`assistant.${name}`);
+      return (await describe('deletions')).running + (await describe('questions')).running === 0;
+    });
+    for (const name of ['questions', 'chunks', 'asked', 'turns', 'conversations']) {
+      const { count } = await fleet.client.admin.erase(`assistant.${name}`, { keyPrefix: `${id}/`, dryRun: true });
+      assert.equal(count, 0, name);
+    }
+    const next = await logIn(t, 'max');
+    assert.notEqual((await (await next.request.post(`${url}user`, { headers })).json()).id, id);
+    await other.reload();
+    await other.shows('answered: mine -> kept');
   });
 });

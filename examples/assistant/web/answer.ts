@@ -1,8 +1,8 @@
-/** Follows the answer to a question as it grows. The stream starts at the first chunk, however late a tab joins. */
+/** Joins a conversation's questions with their answers, which come from the stored turn, or until then from the job's stream. */
 import { JobError } from '@fleetmq/client/page';
-import { useEffect, useState } from 'react';
-import type { Question, Turn } from '../shared.ts';
-import { questions } from './conversations.ts';
+import { useEffect, useMemo, useState } from 'react';
+import { askedTopic, type Question, type Turn, turnsTopic } from '../shared.ts';
+import { questions, useRecords } from './conversations.ts';
 
 export interface LiveTurn extends Omit<Turn, 'state'> {
   readonly state: Turn['state'] | 'writing' | 'restarted' | 'failed';
@@ -10,19 +10,39 @@ export interface LiveTurn extends Omit<Turn, 'state'> {
 
 type Progress = Omit<LiveTurn, 'question'>;
 
-export function useLiveTurn(open: Question | undefined): LiveTurn | undefined {
-  const [progress, setProgress] = useState<Progress>();
-  const id = open?.id;
-  useEffect(() => {
-    if (id === undefined) return;
-    const leaving = new AbortController();
-    void follow(id, leaving.signal, setProgress);
-    return () => leaving.abort();
-  }, [id]);
-  if (open === undefined) return undefined;
-  return progress?.id === open.id ? { ...open, ...progress } : { ...open, answer: '', state: 'writing' };
+export const isRunning = ({ state }: LiveTurn): boolean => state === 'writing' || state === 'restarted';
+
+/** Two tabs can ask at the same time, so Stop cancels every unfinished question. */
+export function stopAll(turns: readonly LiveTurn[]): Promise<unknown> {
+  return Promise.all(turns.filter(isRunning).map(({ id }) => questions.cancel(id)));
 }
 
+/** Returns a turn for each question, and whether they have loaded. */
+export function useTurns(conversation: string): [LiveTurn[], boolean] {
+  const [asked, hasAsked] = useRecords<Question>(askedTopic, conversation);
+  const [stored, hasStored] = useRecords<Turn>(turnsTopic, conversation);
+  const [streamed, setStreamed] = useState<readonly Progress[]>([]);
+  const turns = useMemo(() => {
+    if (!hasStored) return [];
+    const answers = new Map([...streamed, ...stored].map((answer) => [answer.id, answer]));
+    return asked.map((each): LiveTurn => ({ ...each, answer: '', state: 'writing', ...answers.get(each.id) }));
+  }, [asked, stored, hasStored, streamed]);
+
+  // A conversation's jobs run in order, so only the first unfinished one can have new chunks.
+  const runningId = turns.find(isRunning)?.id;
+  useEffect(() => {
+    if (runningId === undefined) return;
+    const leaving = new AbortController();
+    // A view has 50 questions, so older answers are no longer needed.
+    const show = (progress: Progress): void =>
+      setStreamed((all) => [...all.filter(({ id }) => id !== progress.id), progress].slice(-50));
+    void follow(runningId, leaving.signal, show);
+    return () => leaving.abort();
+  }, [runningId]);
+  return [turns, hasAsked && hasStored];
+}
+
+/** The stream starts at the first chunk, however late a tab joins. */
 async function follow(id: string, signal: AbortSignal, show: (progress: Progress) => void): Promise<void> {
   let answer = '';
   let state: Progress['state'] = 'writing';

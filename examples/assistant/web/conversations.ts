@@ -3,23 +3,30 @@ import { codec, type PageQueue } from '@fleetmq/client/page';
 import { useMemo } from 'react';
 import { client, user } from '../../common/web/api.ts';
 import { useLive, useRows } from '../../common/web/hooks.ts';
-import {
-  type Conversation,
-  conversationsTopic,
-  type Question,
-  questionsQueue,
-  type Turn,
-  turnsTopic,
-} from '../shared.ts';
+import { askedTopic, type Conversation, conversationsTopic, type Question, questionsQueue } from '../shared.ts';
 
 export const questions: PageQueue<string, unknown, string> = client.queue(questionsQueue, { value: codec.string });
-const producer = client.producer({ value: codec.json<Conversation>() });
+const producer = client.producer({ value: codec.json<Question | Conversation>() });
+
+/** The last question that `ask` has not confirmed. Its job may exist all the same. */
+let unconfirmed: { readonly conversation: string; readonly asked: Question } | undefined;
+
+/** An unconfirmed question keeps its ID when the user asks it again, so the queue never answers it twice. */
+export function questionOf(conversation: string, question: string): Question {
+  if (unconfirmed?.conversation === conversation && unconfirmed.asked.question === question) return unconfirmed.asked;
+  return { id: crypto.randomUUID(), question };
+}
 
 /** Adds the job first, so that a tab which learns of the question can always find it. */
-export async function ask(conversation: string, title: string, latest: Question): Promise<void> {
+export async function ask(conversation: string, title: string, asked: Question): Promise<void> {
   const key = `${user.id}/${conversation}`;
-  await questions.add(latest.question, { key, jobId: latest.id });
-  await producer.send(conversationsTopic, { title, latest, askedAtMs: Date.now() }, { key });
+  unconfirmed = { conversation, asked };
+  await questions.add(asked.question, { key, jobId: asked.id });
+  await Promise.all([
+    producer.send(askedTopic, asked, { key }),
+    producer.send(conversationsTopic, { title, askedAtMs: Date.now() }, { key }),
+  ]);
+  if (unconfirmed?.asked === asked) unconfirmed = undefined;
 }
 
 /** Returns the conversations by their IDs, and whether they have loaded. */
@@ -27,22 +34,13 @@ export function useConversations(): [Map<string, Conversation>, boolean] {
   return useRows<Conversation>(conversationsTopic, `${user.id}/`);
 }
 
-export interface History {
-  readonly turns: readonly Turn[];
-  /** The latest question, if it has no turn: its job is waiting or running, or has ended without one. */
-  readonly open: Question | undefined;
-  readonly isLoaded: boolean;
-}
-
-export function useHistory(id: string, conversation: Conversation | undefined): History {
-  const view = useMemo(
-    () => client.view({ topic: turnsTopic, onlyKeys: [`${user.id}/${id}`], value: codec.json<Turn>() }),
-    [id],
-  );
+/** Returns a conversation's questions or turns, oldest first, and whether they have loaded. */
+export function useRecords<Value extends Question>(topic: string, conversation: string): [Value[], boolean] {
+  const view = useMemo(() => {
+    const onlyKeys = [`${user.id}/${conversation}`];
+    return client.view({ topic, onlyKeys, value: codec.json<Value>(), idOf: ({ value }) => value.id });
+  }, [topic, conversation]);
   const { records, status } = useLive(view);
-  const turns = records.map(({ value }) => value);
-  const isLoaded = status !== 'loading';
-  const latest = conversation?.latest;
-  const hasTurn = turns.some((turn) => turn.id === latest?.id);
-  return { turns, open: isLoaded && !hasTurn ? latest : undefined, isLoaded };
+  const values = useMemo(() => records.map(({ value }) => value), [records]);
+  return [values, status === 'ready' || values.length > 0];
 }

@@ -1,10 +1,10 @@
-/** The open conversation: its finished turns from a view, and its latest answer from the job's stream. */
-import type { ReactNode } from 'react';
+/** The open conversation, and the form for its next question. */
+import { type ReactNode, useState } from 'react';
 import { showError } from '../../common/web/api.ts';
 import { Prompt } from '../../common/web/prompt.tsx';
 import type { Conversation } from '../shared.ts';
-import { type LiveTurn, useLiveTurn } from './answer.ts';
-import { ask, questions, useHistory } from './conversations.ts';
+import { isRunning, type LiveTurn, stopAll, useTurns } from './answer.ts';
+import { ask, questionOf } from './conversations.ts';
 
 const suggestions = [
   'What happens if I reload the page?',
@@ -20,13 +20,21 @@ interface Props {
 }
 
 export function Thread({ id, conversation, isNew }: Props): ReactNode {
-  const { turns, open } = useHistory(id, conversation);
-  const live = useLiveTurn(open);
-  const shown: readonly LiveTurn[] = live ? [...turns, live] : turns;
-  const isRunning = live?.state === 'writing' || live?.state === 'restarted';
+  const [turns] = useTurns(id);
+  // This tab shows its question at once, so that it can be stopped, and cannot be asked twice.
+  const [own, setOwn] = useState<LiveTurn>();
+  if (turns.some((turn) => turn.id === own?.id)) setOwn(undefined);
+  const shown = own ? [...turns, own] : turns;
 
   async function submit(question: string): Promise<void> {
-    await ask(id, conversation?.title ?? question, { id: crypto.randomUUID(), question });
+    const asked = questionOf(id, question);
+    setOwn({ ...asked, answer: '', state: 'writing' });
+    try {
+      await ask(id, conversation?.title ?? question, asked);
+    } catch (error) {
+      setOwn(undefined);
+      throw error;
+    }
     if (isNew) location.hash = id;
   }
   const askButton = (question: string, label: string): ReactNode => (
@@ -53,7 +61,7 @@ export function Thread({ id, conversation, isNew }: Props): ReactNode {
               {state === 'restarted' && <small>The last attempt broke off, so the answer starts again.</small>}
               <p className="answer">{answer}</p>
               {state === 'stopped' && <small>You stopped this answer.</small>}
-              {state === 'failed' && askButton(question, 'Try again')}
+              {state === 'failed' && id === shown.at(-1)?.id && askButton(question, 'Try again')}
             </li>
           ))}
         </ol>
@@ -62,7 +70,7 @@ export function Thread({ id, conversation, isNew }: Props): ReactNode {
         label="Question"
         button="Ask"
         onSubmit={submit}
-        onStop={isRunning ? () => questions.cancel(live.id) : undefined}
+        onStop={shown.some(isRunning) ? () => stopAll(shown) : undefined}
       />
     </>
   );

@@ -1,7 +1,7 @@
 /** A transport for the AI SDK's `useChat`. Each question is a job, so its answer outlasts a reload or a lost connection. */
 import { JobError } from '@fleetmq/client/page';
 import { type ChatTransport, createUIMessageStream, type UIMessage, type UIMessageChunk } from 'ai';
-import { ask, questions } from './conversations.ts';
+import { ask, questionOf, questions } from './conversations.ts';
 
 export interface QueueTransport extends ChatTransport<UIMessage> {
   /** Stops the worker. `useChat` also calls its own `stop` when it unmounts, so that only stops reading. */
@@ -11,18 +11,17 @@ export interface QueueTransport extends ChatTransport<UIMessage> {
 export const textOf = ({ parts }: UIMessage): string =>
   parts.map((part) => (part.type === 'text' ? part.text : '')).join('');
 
-/** `openId` is the job of a question that has no answer yet, which the option `resume` continues. */
-export function queueTransport(openId: string | undefined): QueueTransport {
-  let jobId = openId;
+export function queueTransport(): QueueTransport {
+  let jobId: string | undefined;
   return {
-    resumeStreamIsReplay: true,
     async sendMessages({ chatId, messages, abortSignal }) {
-      const id = crypto.randomUUID();
-      jobId = id;
-      await ask(chatId, textOf(messages[0]!), { id, question: textOf(messages.at(-1)!) });
-      return answerOf(id, abortSignal);
+      const asked = questionOf(chatId, textOf(messages.at(-1)!));
+      jobId = asked.id;
+      await ask(chatId, textOf(messages[0]!), asked);
+      return answerOf(asked.id, abortSignal);
     },
-    reconnectToStream: async ({ abortSignal }) => (jobId ? answerOf(jobId, abortSignal) : null),
+    // `useTurns` follows the answers that began before a reload or in another tab.
+    reconnectToStream: async () => null,
     cancel: async () => jobId && questions.cancel(jobId),
   };
 }

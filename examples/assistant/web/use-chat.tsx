@@ -1,22 +1,38 @@
 /** One conversation with the AI SDK's `useChat`, which transport.ts connects to the same queue and worker. */
 import { useChat } from '@ai-sdk/react';
 import type { UIMessage } from 'ai';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { useHash } from '../../common/web/hooks.ts';
 import { Prompt } from '../../common/web/prompt.tsx';
 import { renderAfterLogin } from '../../common/web/session.tsx';
-import { type History, useConversations, useHistory } from './conversations.ts';
+import { isRunning, type LiveTurn, stopAll, useTurns } from './answer.ts';
 import { queueTransport, textOf } from './transport.ts';
 
-function Chat({ id, history }: { readonly id: string; readonly history: History }): ReactNode {
-  const [transport] = useState(() => queueTransport(history.open?.id));
-  const { messages, sendMessage, status, error } = useChat({
+function Chat({ id }: { readonly id: string }): ReactNode {
+  const [turns, isLoaded] = useTurns(id);
+  const [transport] = useState(queueTransport);
+  const failure = useRef<Error>(undefined);
+  const { messages, setMessages, sendMessage, status } = useChat({
     id,
     transport,
-    messages: messagesOf(history),
-    resume: true,
+    onError(error) {
+      failure.current = error;
+    },
   });
-  const isRunning = status === 'submitted' || status === 'streaming';
+  const isAsking = status === 'submitted' || status === 'streaming';
+  // The hook knows only what this tab has asked. Whenever it is idle, it gets the conversation that all tabs share.
+  useEffect(() => {
+    if (!isAsking) setMessages(turns.flatMap(messagesOf));
+  }, [isAsking, turns, setMessages]);
+
+  /** `sendMessage` never rejects, but the form needs a rejection to give the question back. */
+  async function submit(text: string): Promise<void> {
+    failure.current = undefined;
+    await sendMessage({ text });
+    if (failure.current) throw failure.current;
+  }
+  const stop = () => Promise.all([stopAll(turns), isAsking && transport.cancel()]);
+  if (!isLoaded) return <p className="loading">Connecting…</p>;
   return (
     <main>
       <div className="history" role="log">
@@ -26,43 +42,29 @@ function Chat({ id, history }: { readonly id: string; readonly history: History 
               <p className={message.role === 'user' ? 'question' : 'answer'}>{textOf(message)}</p>
             </li>
           ))}
-          {error && (
-            <li className="failed">
-              <p className="answer">{error.message}</p>
-            </li>
-          )}
         </ol>
       </div>
       <Prompt
         label="Question"
         button="Ask"
-        onSubmit={(text) => sendMessage({ text })}
-        onStop={isRunning ? transport.cancel : undefined}
+        onSubmit={submit}
+        onStop={isAsking || turns.some(isRunning) ? stop : undefined}
       />
     </main>
   );
 }
 
-function messagesOf({ turns, open }: History): UIMessage[] {
-  const message = (role: UIMessage['role'], id: string, text: string): UIMessage => ({
-    id,
-    role,
-    parts: [{ type: 'text', text }],
-  });
-  const finished = turns.flatMap(({ id, question, answer }) => [
-    message('user', id, question),
-    message('assistant', `answer-${id}`, answer),
-  ]);
-  return open ? [...finished, message('user', open.id, open.question)] : finished;
+function messagesOf({ id, question, answer }: LiveTurn): UIMessage[] {
+  return [
+    { id, role: 'user', parts: [{ type: 'text', text: question }] },
+    { id: `answer-${id}`, role: 'assistant', parts: [{ type: 'text', text: answer }] },
+  ];
 }
 
-/** `useChat` reads its earlier messages only once, so they must have loaded before it starts. */
-function Loader(): ReactNode {
+function OpenChat(): ReactNode {
   const id = useHash();
-  const [conversations, hasConversations] = useConversations();
-  const history = useHistory(id, conversations.get(id));
-  return hasConversations && history.isLoaded && <Chat key={id} id={id} history={history} />;
+  return <Chat key={id} id={id} />;
 }
 
 if (location.hash === '') location.replace(`#${crypto.randomUUID()}`);
-renderAfterLogin(<Loader />);
+renderAfterLogin(<OpenChat />);
