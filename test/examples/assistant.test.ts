@@ -296,12 +296,14 @@ describe('the assistant', needsChromium, () => {
     (await nextRun()).end('once');
     const first = 'answered: What happens if I reload the page? -> once';
     await tab.shows(first);
+    const cancels = [];
+    tab.on('request', (request) => request.url().endsWith('/CancelJob') && cancels.push(request.url()));
     await tab.getByLabel('Question').fill('next');
     await tab.button('Ask').dblclick();
     const run = await nextRun();
     run.end('whole');
     await tab.shows(first, 'answered: next -> whole');
-    assert.deepEqual([run.question, runs], ['next', []]);
+    assert.deepEqual([run.question, runs, cancels], ['next', [], []]);
   });
 
   test('Stop ends the questions of two tabs that have asked at the same time', async (t) => {
