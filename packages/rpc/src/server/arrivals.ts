@@ -7,8 +7,7 @@
  */
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import { afterRunning } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
+import { peerDeadline } from './peer-deadline.ts';
 
 const startsPerTurn = 8;
 /** Far more than a ClientHello. */
@@ -39,8 +38,7 @@ export class Arrivals {
    */
   addSocket(socket: Socket, timeoutMs: number, start: () => void): void {
     const chunks: Buffer[] = [];
-    const timer = afterRunning({ clock: nodeClock, timers: nodeTimers }, timeoutMs, () => socket.destroy());
-    const stopTimer = (): void => timer.cancel();
+    const stopTimer = peerDeadline(timeoutMs, () => socket.destroy());
     const handOver = (): void => {
       if (socket.readableEnded) return;
       stopTimer();

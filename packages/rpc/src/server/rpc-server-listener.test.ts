@@ -253,11 +253,15 @@ test('a stall of the server does not count against the time that a client has to
 });
 
 test('a stall of the server does not count against the time that a client has for its first bytes', async () => {
-  await using fixture = await start({ firstBytesMs: 200 });
-  const socket = net.connect(fixture.port, '127.0.0.1');
-  await Promise.all([once(socket, 'connect'), once(fixture.server, 'connection')]);
+  await using fixture = await start({ firstBytesMs: 20 });
+  // The timeout starts only once the bytes are on their way, and expires before the server can read them.
+  await using acceptor = net.createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
+  await once(acceptor, 'listening');
+  const socket = net.connect(acceptor.address().port, '127.0.0.1');
+  const [[accepted]] = await Promise.all([once(acceptor, 'connection'), once(socket, 'connect')]);
   await new Promise(setImmediate);
   socket.write('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
+  fixture.server.emit('connection', accepted);
   stall(400);
   assert.match(await textOf(socket), /GET 1\.1$/);
 });

@@ -1,7 +1,6 @@
 /** Recognizes a connection's protocol by its first bytes. */
 import type { Socket } from 'node:net';
-import { afterRunning } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
+import { peerDeadline } from './peer-deadline.ts';
 
 export type Protocol = 'http1' | 'http2' | 'kafka';
 
@@ -14,7 +13,7 @@ export function sniffProtocol(
   onProtocol: (protocol: Protocol | 'other') => void,
 ): () => void {
   let head: Buffer = Buffer.alloc(0);
-  const deadline = afterRunning({ clock: nodeClock, timers: nodeTimers }, timeoutMs, () => decide('other'));
+  const cancelDeadline = peerDeadline(timeoutMs, () => decide('other'));
   const look = (): void => {
     const chunk = socket.read() as Buffer | null;
     if (chunk === null) return;
@@ -23,7 +22,7 @@ export function sniffProtocol(
     if (protocol !== undefined) decide(protocol);
   };
   const stop = (): void => {
-    deadline.cancel();
+    cancelDeadline();
     socket.off('readable', look);
   };
   const decide = (protocol: Protocol | 'other'): void => {

@@ -6,10 +6,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
 import { ConnectError } from '@connectrpc/connect';
-import { afterRunning, isDomainError } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
+import { isDomainError } from '@fleetmq/shared';
 import { cancelledByClient } from '../call/call.ts';
 import { toConnectError } from '../call/errors.ts';
+import { peerDeadline } from './peer-deadline.ts';
 import type { NodeHandler } from './rpc-server-limits.ts';
 
 const timedOut = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n';
@@ -56,14 +56,14 @@ export function closeAfterRequest(request: IncomingMessage, response: ServerResp
 export function limitRequest(request: IncomingMessage, response: ServerResponse, timeoutMs: number): void {
   if (request.complete || request.destroyed) return;
   const { socket } = request;
-  const timer = afterRunning({ clock: nodeClock, timers: nodeTimers }, timeoutMs, () => {
+  const cancelDeadline = peerDeadline(timeoutMs, () => {
     if (request.complete) return;
     if (!response.headersSent && socket.writable) socket.write(timedOut);
     socket.destroy();
   });
   // A request that is incomplete when its response ends may never close.
   const stop = (): void => {
-    timer.cancel();
+    cancelDeadline();
     socket.off('close', stop);
   };
   request.once('close', stop);
