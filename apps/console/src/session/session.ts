@@ -129,7 +129,7 @@ async function leaveSession(notice?: string): Promise<void> {
     () => true,
     (error: unknown) => hasCode(error, 'UNAUTHENTICATED'),
   );
-  current.client.close().catch(() => undefined);
+  closeClient(current.client);
   await openSession(isRevoked ? notice : unrevokedNotice);
 }
 
@@ -141,7 +141,11 @@ export function endSession(notice?: string): Promise<void> {
 async function reopenSession(notice?: string): Promise<void> {
   const current = session.value;
   session.value = { step: 'connecting' };
-  // Whatever is still in flight fails without the token, and has reported that to its own caller.
-  if (current.step === 'ready') current.client.close().catch(() => undefined);
+  if (current.step === 'ready') closeClient(current.client);
   await openSession(notice);
+}
+
+/** Whatever is still in flight fails without the token, and has reported that to its own caller. */
+function closeClient(client: Client): void {
+  client.close().catch(() => undefined);
 }

@@ -3,7 +3,7 @@
  * Those must not be reported as skipped, so their states decide.
  */
 import { JobState } from '@fleetmq/gen/client/queue';
-import { isDomainError, jobsPerCallMax, mapConcurrently } from '@fleetmq/shared';
+import { chunksOf, isDomainError, jobsPerCallMax, mapConcurrently } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { lookupsInFlightMax, type QueueCall } from './queue-calls.ts';
 import type { ChangedJobs, JobPosition } from './queue-types.ts';
@@ -30,9 +30,9 @@ export async function changeJobs(
   }
   let count = 0;
   const skipped: JobPosition[] = [];
-  for (let start = 0; start < jobs.length; start += jobsPerCallMax) {
+  for (const chunk of chunksOf(jobs, jobsPerCallMax)) {
     wasLost = false;
-    const positions = jobs.slice(start, start + jobsPerCallMax).map(toWirePosition);
+    const positions = chunk.map(toWirePosition);
     const response = await call(method, { [skipRunning ? 'jobsUnlessRunning' : 'jobs']: positions }, bounds);
     const reported = response.skipped.map(positionOf);
     const unchanged = wasLost ? await findUnchanged(call, method, reported, bounds) : reported;
